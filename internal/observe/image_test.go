@@ -94,3 +94,37 @@ func TestThePatchBeforeAnUpgradeIsAListedOneIfThatIsNewEnough(t *testing.T) {
 		}
 	}
 }
+
+func TestAfterASkippedCheckOnlyAReadyMemberProvesAnImage(t *testing.T) {
+	const old, listed = "old:v3.6.14", "listed:v3.6.14"
+	s := stateWithNewVersion()
+	s.Cluster.Status.Image = old
+	s.useImages(etcdversion.Images{"3.6.14": listed})
+	s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{
+		Rehearsal: &v1alpha2.RehearsalStatus{Image: listed, Result: v1alpha2.RehearsalPassed, Message: "skipped"},
+	}
+	m := s.Members[0]
+	m.Pod = resource.Pod(m.Object, resource.PodIntent{EtcdImages: s.imageList})
+	for ready, want := range map[corev1.ConditionStatus]string{corev1.ConditionFalse: old, corev1.ConditionTrue: listed} {
+		m.Pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}
+		if got := s.CheckedImage("etcd"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestARecoveryThatCannotPullTheCheckedImageGetsTheListedOne(t *testing.T) {
+	const listed = "listed:v3.6.14"
+	s := stateWithNewVersion()
+	s.Cluster.Status.Image = "gone:v3.6.14"
+	s.Cluster.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryChecking, Successor: &v1alpha2.RecoverySuccessor{Ordinal: 4}}
+	s.useImages(etcdversion.Images{"3.6.14": listed})
+	pod := &corev1.Pod{}
+	pod.Name = resource.SuccessorName(s.Cluster)
+	stuck := corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff"}}
+	pod.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: resource.SettingsContainer, State: stuck}}
+	s.recovery.recoveryPods = append(s.recovery.recoveryPods, pod)
+	if got := s.CheckedImage("etcd"); got != listed {
+		t.Errorf("got %s, want %s", got, listed)
+	}
+}

@@ -2,7 +2,9 @@ package resource
 
 import (
 	"cmp"
+	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,6 +25,69 @@ func ImagesFor(images etcdversion.Images, own v1alpha2.Customization) etcdversio
 	return images
 }
 
+// DesiredImages returns the list for the startup checks of c. A version that was removed from the list keeps its recorded image, because
+// the default repository may be forbidden or unreachable. Without a list, nothing is kept. c may be nil.
+func DesiredImages(list etcdversion.Images, c *v1alpha2.EtcdCluster) etcdversion.Images {
+	if len(list) == 0 || c == nil {
+		return list
+	}
+	images := etcdversion.Images{}
+	if check := lastStartupCheck(c); check.Result == v1alpha2.RehearsalPassed {
+		addImage(images, check.Image)
+	}
+	addImage(images, c.Status.Image)
+	maps.Copy(images, list)
+	return images
+}
+
+// ClusterImages returns the list for all other Pods of c. status.image comes first, because it is known to work. c may be nil.
+func ClusterImages(list etcdversion.Images, c *v1alpha2.EtcdCluster) etcdversion.Images {
+	images := DesiredImages(list, c)
+	if len(list) > 0 && c != nil {
+		addImage(images, c.Status.Image)
+	}
+	return images
+}
+
+func addImage(images etcdversion.Images, reference string) {
+	if version := etcdversion.OfImage(reference); version != "" {
+		images[version] = reference
+	}
+}
+
+func lastStartupCheck(c *v1alpha2.EtcdCluster) v1alpha2.RehearsalStatus {
+	if r := c.Status.Rollout; r != nil && r.Rehearsal != nil {
+		return *r.Rehearsal
+	}
+	return v1alpha2.RehearsalStatus{}
+}
+
+// ImageCheck is the result of the last startup check for an image.
+type ImageCheck int
+
+// The results.
+const (
+	ImageUnchecked ImageCheck = iota
+	ImagePassed
+	ImageSkipped // the check found no node
+	ImageFailed  // etcd did not start, or the kubelet has named the image as the obstacle
+)
+
+// ImageCheckOf returns the result for a listed reference.
+func ImageCheckOf(c *v1alpha2.EtcdCluster, reference string) ImageCheck {
+	switch check := lastStartupCheck(c); {
+	case reference == "", check.Image != reference:
+		return ImageUnchecked
+	case check.Result == v1alpha2.RehearsalPassed && check.Message == "":
+		return ImagePassed
+	case check.Result == v1alpha2.RehearsalPassed:
+		return ImageSkipped
+	case check.Result == v1alpha2.RehearsalFailed, strings.Contains(check.Message, reference):
+		return ImageFailed
+	}
+	return ImageUnchecked
+}
+
 // EtcdImage returns the image for a version of etcd: the cluster's custom one, the listed one, or the one in repository.
 func EtcdImage(repository string, images etcdversion.Images, version string, own v1alpha2.Customization) string {
 	tagged := cmp.Or(own.ImageRepository, repository) + ":v" + version + own.ImageTagSuffix
@@ -41,11 +106,9 @@ func annotateListedImage(o *metav1.ObjectMeta, reference string) {
 
 // RecordedImages returns the part of the list that the status of c shows, for programs that lack the list.
 func RecordedImages(c *v1alpha2.EtcdCluster) etcdversion.Images {
-	images := etcdversion.Images{etcdversion.OfImage(c.Status.Image): c.Status.Image}
-	if r := c.Status.Rollout; r != nil && r.Rehearsal != nil {
-		images[etcdversion.OfImage(r.Rehearsal.Image)] = r.Rehearsal.Image
-	}
-	delete(images, "")
+	images := etcdversion.Images{}
+	addImage(images, c.Status.Image)
+	addImage(images, lastStartupCheck(c).Image)
 	return images
 }
 

@@ -3,16 +3,17 @@ package cluster
 import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// setImage sets status.image. It removes the result of a startup check whose image is no longer listed.
+// setImage sets status.image. It removes the result of a startup check whose image is no longer desired.
 func (r *Reconciler) setImage(s *observe.State) {
 	st := &s.Cluster.Status
 	st.Image = s.CheckedImage(r.EtcdRepository)
 	if st.Rollout == nil || st.Rollout.Rehearsal == nil {
 		return
 	}
-	if image := st.Rollout.Rehearsal.Image; image != r.EtcdImages[etcdversion.OfImage(image)] {
+	if image := st.Rollout.Rehearsal.Image; image != resource.DesiredImages(r.EtcdImages, s.Cluster)[etcdversion.OfImage(image)] {
 		st.Rollout.Rehearsal = nil
 		clearEmptyRollout(st)
 	}

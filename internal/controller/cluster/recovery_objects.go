@@ -71,7 +71,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	restore.MinRevision = max(s.Cluster.Status.HighestRevision+revisionGap, revision.Floor(r.Now()))
 	p := resource.SuccessorPlan{Member: m.Spec, Source: name}
 	restore.Access, p.Root = s.Recovery().RestoredAccess(restore)
-	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent()}
+	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent(s.Cluster)}
 	for _, other := range s.Recovery().Sources { // another volume may turn out to be the newest
 		if other == source || (other.Kind == plan.OnVolume && source.Kind == plan.OnVolume) {
 			in.CopyBytes = max(in.CopyBytes, other.Bytes+other.LogBytes)
@@ -91,7 +91,9 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 			return err
 		}
 	}
-	return r.createAtVolume(ctx, s, resource.FitSnapshot(m, resource.SuccessorPod(s.Cluster, p, in), kube.PodDryRun(ctx, r.Client)))
+	pod := resource.SuccessorPod(s.Cluster, p, in)
+	resource.FollowSELinuxLevel(pod, s.Recovery().VolumeUsers()) // for the dry runs too
+	return r.createAtVolume(ctx, s, resource.FitSnapshot(m, pod, kube.PodDryRun(ctx, r.Client)))
 }
 
 // checkStoreAccess returns an error if the objects for fetching the snapshot of m are missing or incomplete.

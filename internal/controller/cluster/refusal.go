@@ -38,7 +38,7 @@ func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State, observe
 			return err
 		}
 	}
-	err := r.Client.Create(ctx, resource.Pod(m, r.podIntent()), client.DryRunAll)
+	err := r.Client.Create(ctx, resource.Pod(m, r.podIntent(s.Cluster)), client.DryRunAll)
 	deletable := slices.Clone(s.PreviousPods)
 	for _, spare := range s.Spares {
 		deletable = append(deletable, spare.Pod)
@@ -50,10 +50,10 @@ func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State, observe
 	return err
 }
 
-func (r *Reconciler) podIntent() resource.PodIntent {
+func (r *Reconciler) podIntent(c *v1alpha2.EtcdCluster) resource.PodIntent {
 	return resource.PodIntent{
 		ShutdownDelay: r.ShutdownDelay,
 		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs, Proxy: r.Proxy,
-		EtcdImages: r.EtcdImages,
+		EtcdImages: resource.ClusterImages(r.EtcdImages, c),
 	}
 }

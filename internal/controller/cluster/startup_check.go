@@ -31,7 +31,8 @@ func (r *Reconciler) deleteStartupCheck(ctx context.Context, s *observe.State, f
 // startup check is recorded as prevented.
 func (r *Reconciler) createStartupCheck(ctx context.Context, s *observe.State, observed plan.Cluster) error {
 	pod := resource.StartupCheck(s.Rollout(observed.RolloutChoice).Requested(), resource.StartupCheckIntent{
-		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, EtcdImages: r.EtcdImages, PlatformUserIDs: r.PlatformUserIDs,
+		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs,
+		EtcdImages: resource.DesiredImages(r.EtcdImages, s.Cluster),
 	})
 	err := helperpod.Create(ctx, r.Client, pod)
 	if kube.IsRefusal(err) || apierrors.IsAlreadyExists(err) {

@@ -13,15 +13,18 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// etcdImages returns the list for the member's next Pod. The image in the cluster's status comes first, because it is known to work.
-// A member that cannot pull its image has nothing to lose, so it gets the listed one at once.
+// etcdImages returns the list for the member's next Pod. It tries an unproven reference in two cases: in place of a skipped startup check,
+// until the Pod fails, and if it cannot pull its image and so has nothing to lose.
 func (r *Reconciler) etcdImages(s *memberState) etcdversion.Images {
-	version := s.member.Spec.Version
-	checked := s.cluster.Status.Image
-	if r.EtcdImages[version] == "" || etcdversion.OfImage(checked) != version || s.anyEtcdContainer(cannotPull) {
-		return r.EtcdImages
+	check := resource.ImageCheckOf(s.cluster, r.EtcdImages[s.member.Spec.Version])
+	triesListed := check != resource.ImageFailed && s.anyEtcdContainer(cannotPull)
+	if check == resource.ImageSkipped {
+		triesListed = !s.anyEtcdContainer(failsToStart)
 	}
-	return etcdversion.Images{version: checked}
+	if triesListed {
+		return resource.DesiredImages(r.EtcdImages, s.cluster)
+	}
+	return resource.ClusterImages(r.EtcdImages, s.cluster)
 }
 
 // needsListedImage reports whether etcd fails in the member's Pod, and the next Pod would get another image from the list.

@@ -56,3 +56,31 @@ func TestAChangedListReachesOnlyPodsThatFailToStart(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailingPodEndsWithTheCheckedImageUnlessTheListedOneMayWork(t *testing.T) {
+	const checked, listed = "checked:v3.6.16", "listed:v3.6.16"
+	for name, tc := range map[string]struct {
+		result              v1alpha2.RehearsalResult
+		message, first, end string
+	}{
+		"skipped":  {v1alpha2.RehearsalPassed, "skipped", listed, checked},
+		"failed":   {v1alpha2.RehearsalFailed, "etcd does not start", checked, checked},
+		"no image": {v1alpha2.RehearsalPrevented, "image " + listed + ": ErrImagePull", checked, checked},
+		"no quota": {v1alpha2.RehearsalPrevented, "exceeded quota", checked, listed},
+	} {
+		w := newWorld(t, func(c *v1alpha2.EtcdCluster) {
+			c.Status.Image = checked
+			c.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{Image: listed, Result: tc.result, Message: tc.message}}
+		})
+		w.r.EtcdImages = etcdversion.Images{"3.6.16": listed}
+		w.settle()
+		first := w.pod().Spec.Containers[0].Image
+		edit(w, w.pod(), func(p *corev1.Pod) {
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.EtcdContainer, State: waitingFor("ErrImagePull", "")}}
+		})
+		w.settle()
+		if end := w.pod().Spec.Containers[0].Image; first != tc.first || end != tc.end {
+			t.Errorf("%s: the Pod has %s, and then %s", name, first, end)
+		}
+	}
+}

@@ -83,7 +83,7 @@ func (r *Reconciler) buildJob(s *snapshotState, step backup.RunAgent) (*batchv1.
 	in.Request = step.Request
 	in.OperatorImage = r.OperatorImage
 	in.EtcdRepository = r.EtcdRepository
-	in.EtcdImages = resource.ImagesFor(r.EtcdImages, in.Customization)
+	in.EtcdImages = resource.ImagesFor(resource.ClusterImages(r.EtcdImages, s.prerequisites.cluster), in.Customization)
 	in.EtcdVersion = in.EtcdImages.Closest(in.EtcdVersion)
 	in.PlatformUserIDs = r.PlatformUserIDs
 	in.Proxy = r.Proxy

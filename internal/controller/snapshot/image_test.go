@@ -4,6 +4,7 @@ import (
 	"maps"
 	"testing"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
@@ -29,5 +30,17 @@ func TestAVerificationPrefersAListedPatchAndFollowsTheList(t *testing.T) {
 			t.Errorf("a waiting Job is not replaced for %s", want)
 		}
 		previous = resource.JobDependencies(job)
+	}
+}
+
+func TestAVerificationUsesTheCheckedImageOfItsCluster(t *testing.T) {
+	const checked = "checked:v3.6.16"
+	s := &snapshotState{snapshot: worldWithStoredSnapshot(t, nil).snapshot()}
+	s.prerequisites.cluster = &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{Image: checked}}
+	r := &Reconciler{EtcdImages: etcdversion.Images{"3.6.16": "wrong:v3.6.16"}}
+	job, err := r.buildJob(s, backup.RunAgent{Kind: backup.AgentKind(task.Verify)})
+	kubetest.Must(t, err)
+	if got := job.Spec.Template.Spec.Containers[0].Image; got != checked {
+		t.Errorf("got %s, want %s", got, checked)
 	}
 }
