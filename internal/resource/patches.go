@@ -47,6 +47,24 @@ func HasFailedPatch(c *v1alpha2.EtcdCluster) bool {
 	return p != nil && p.Failed != "" && !slices.Contains(SkippedPatches(c), p.Failed)
 }
 
+// changesOnlyVersion reports whether a failure of the rollout of c can have no cause in the spec other than the version.
+func changesOnlyVersion(c *v1alpha2.EtcdCluster) bool {
+	recorded := c.Status.Template
+	if recorded == nil {
+		return false
+	}
+	desired := Template(c)
+	desired.Version = recorded.Version
+	desired.RestartedAt = recorded.RestartedAt
+	return StartHash(desired) == StartHash(*recorded)
+}
+
+// IsVersionRolledBack reports whether a member has failed in the current rollout, and that rollout changes only the version.
+func IsVersionRolledBack(c *v1alpha2.EtcdCluster) bool {
+	f := FailedRollout(c)
+	return f != nil && f.RetryTime == nil && f.Template == TemplateHash(Template(WithWantedVersion(c))) && changesOnlyVersion(c)
+}
+
 // RequestVersion sets spec.version, and skips the patches that would override it.
 func RequestVersion(c *v1alpha2.EtcdCluster, version string) {
 	c.Spec.Version = version

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -100,7 +101,7 @@ func TestPatchedClusterDoesNotGoBack(t *testing.T) {
 			revertUpgrade(w)
 		},
 		"unlisted": func(w *world) {
-			w.operator.Observer.Images = etcdversion.Images{oldPatch: "etcd:v" + oldPatch}
+			w.listImages("etcd:v" + oldPatch)
 			reachPatchRun(w)
 		},
 		"invalid time zone": func(w *world) { w.change(func(s *clusterSpec) { s.UpdateStrategy.Patches.TimeZone = "Mars" }) },
@@ -155,7 +156,7 @@ func TestRolledBackPatchIsNotRetriedAndBlocksNothing(t *testing.T) {
 			w.expectUntouched(oldPatch, reachPatchRun)
 			w.setPullSecret("new")
 			w.awaitPatch(func(w *world) bool { return isPatchGivenUp(w) && len(w.status().Template.ImagePullSecrets) == 1 })
-			w.operator.Observer.Images = etcdversion.Images{"3.6.99": "etcd:v3.6.99"}
+			w.listImages("etcd:v3.6.99")
 			reachPatchRun(w)
 			w.awaitPatch(func(w *world) bool { return isSettledAt("3.6.99")(w) && !resource.HasFailedPatch(w.cluster()) })
 			w.verify()
@@ -259,4 +260,82 @@ func TestRollbackOfACustomImageDefersNoPatch(t *testing.T) {
 	first.awaitPatch(isPatchGivenUp)
 	reachPatchRun(second)
 	second.awaitPatch(isPatched)
+}
+
+func beginPatch(w *world) {
+	reachPatchRun(w)
+	w.waitFor("a member has the patch", func() bool { return w.countAtVersion(newPatch) > 0 })
+}
+
+func TestBadEditDuringAPatchIsNotBlamedOnIt(t *testing.T) {
+	first, second := twoWithPatches(t)
+	good := first.cluster().Spec.Resources
+	beginPatch(first)
+	first.change(func(s *clusterSpec) {
+		memory := corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("333Mi")}
+		s.Resources = corev1.ResourceRequirements{Requests: memory, Limits: memory}
+	})
+	first.kubelet.lacksMemory = func(pod *corev1.Pod) bool {
+		return pod.Spec.Containers[0].Resources.Limits.Memory().String() == "333Mi"
+	}
+	first.waitFor("the rollback begins", func() bool { return resource.FailedRollout(first.cluster()) != nil })
+	second.clock.SetTime(first.clock.Now().Add(20 * time.Minute))
+	second.runTurns(50)
+	second.expectPatchMessage("updating")
+	first.waitFor("the edit has failed alone", func() bool { return first.patches().Target == "" && first.reason() == "RolloutFailed" })
+	first.change(func(s *clusterSpec) { s.Resources = good })
+	first.awaitPatch(isSettledAt(oldPatch))
+	reachPatchRun(first)
+	first.awaitPatch(isPatched)
+	first.verify()
+}
+
+func TestBegunPatchOutlastsOtherEvents(t *testing.T) {
+	scaleAndReturn := func(event func(*world)) func(*world) {
+		return func(w *world) {
+			event(w)
+			w.linger(time.Minute)
+			scaleTo(3)(w)
+		}
+	}
+	for name, event := range map[string]func(*world){
+		"pause": scaleAndReturn(scaleTo(0)), "scale": scaleAndReturn(scaleTo(5)),
+		"lost volume": loseVolume, "lost quorum": loseQuorumForGood, "restore": restoreInPlace,
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, 1)
+			runningWithPatches(w)
+			beginPatch(w)
+			event(w)
+			w.awaitPatch(isPatched)
+			w.verify()
+			if got := w.cluster().Spec.Version; got != oldPatch {
+				t.Errorf("the operator has set spec.version to %s", got)
+			}
+		})
+	}
+}
+
+func TestRecoveryDoesNotDependOnAQueuedPatch(t *testing.T) {
+	w := newWorld(t, 1)
+	runningWithPatches(w)
+	reachCrashingPatch(w)
+	w.limitRollouts(true)
+	w.waitFor("the patch is queued", func() bool { return w.reason() == "AwaitingTurn" })
+	loseQuorumForGood(w)
+	w.waitFor("three members serve", func() bool { return w.status().Recovery != nil && w.status().ReadyMembers == 3 })
+}
+
+func TestPatchWaitsForDeletionsWithOnDelete(t *testing.T) {
+	w := newWorld(t, 1)
+	runningWithPatches(w)
+	w.change(func(s *clusterSpec) { s.UpdateStrategy.Type = v1alpha2.UpdateOnDelete })
+	reachPatchRun(w)
+	for _, m := range w.members() {
+		w.linger(7 * time.Hour)
+		w.waitFor("a deletion is due", func() bool { return w.reason() == "AwaitingPodDeletion" })
+		w.deletePod(m.Name)
+	}
+	w.awaitPatch(isPatched)
+	w.verify()
 }

@@ -90,7 +90,7 @@ func (r *Reconciler) patchInput(s *observe.State, observed plan.Cluster, next pl
 	switch f := resource.FailedRollout(c); {
 	case f != nil:
 		in.Failure = observe.OneLine(f.Member + ": " + f.Reason + " " + f.Message)
-		in.MemberFailed = f.RetryTime == nil
+		in.MemberFailed = resource.IsVersionRolledBack(c)
 	case check.Result == plan.StartupRefused, check.Result == plan.StartupPrevented:
 		in.Failure = observe.OneLine("the startup check failed: " + check.Message)
 	}

@@ -88,7 +88,7 @@ func (f *patchFleet) addCluster(c *v1alpha2.EtcdCluster) {
 	}
 	f.add(buildOf(c, st.Version), patch.Fleet{Proven: st.Version == st.Template.Version})
 	failed := resource.FailedRollout(c) // this includes a patch that a user has requested
-	if failed != nil && failed.RetryTime == nil && etcdversion.IsNewerPatch(st.WantedVersion, st.Template.Version) {
+	if resource.IsVersionRolledBack(c) && etcdversion.IsNewerPatch(st.WantedVersion, st.Template.Version) {
 		f.add(buildOf(c, st.WantedVersion), patch.Fleet{RolledBackAt: failed.Time.Time})
 	}
 	if p := st.Patches; p != nil {

@@ -54,7 +54,7 @@ type Cluster struct {
 	HasBegun bool   // a member has Target
 
 	Failure       string // why the rollout or its startup check has failed
-	MemberFailed  bool   // a member was stopped for that failure
+	MemberFailed  bool   // a member was stopped for that failure, and only its version had changed
 	IsRollingBack bool   // the recorded failure keeps the desired configuration from the members
 
 	Fleet Fleet
