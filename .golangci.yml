@@ -152,7 +152,7 @@ linters:
         planner:
           list-mode: strict
           files: ["**/internal/plan/*.go", "**/internal/plan/**/*.go", "**/internal/quorum/*.go", "**/internal/etcdversion/*.go", "!$test"]
-          allow: [cmp, encoding/binary, errors, fmt, hash/crc32, iter, maps, math, slices, sort, strconv, strings, time,
+          allow: [cmp, encoding/binary, errors, fmt, hash/crc32, iter, maps, math, path, regexp, slices, sort, strconv, strings, time, unicode,
             github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/progress,
             github.com/cozystack/etcd-operator/internal/plan$, github.com/cozystack/etcd-operator/internal/plan/compaction,
             github.com/cozystack/etcd-operator/internal/plan/fitness, github.com/cozystack/etcd-operator/internal/etcdversion,
@@ -168,12 +168,14 @@ linters:
             - $gostd
             - k8s.io/api/
             - k8s.io/apimachinery/
+            - k8s.io/component-helpers/resource
             - k8s.io/utils/ptr
             - github.com/cozystack/etcd-operator/api/
             - github.com/cozystack/etcd-operator/internal/etcdversion
             - github.com/cozystack/etcd-operator/internal/quorum
             - github.com/cozystack/etcd-operator/internal/reasons
             - github.com/cozystack/etcd-operator/internal/snapshot/task
+            - github.com/cozystack/etcd-operator/internal/timetable
             - github.com/cozystack/etcd-operator/internal/untrusted
         etcd:
           list-mode: lax
