@@ -21,16 +21,17 @@ func UntilRestart(parent context.Context, file string, extraDelay time.Duration)
 	earlier := readDeadline(file)
 	go func() {
 		defer cancel(ErrRestart)
-		lastUnrequested := time.Now()
+		var requestedFor time.Duration
 		for poll := time.Tick(followInterval); ; {
 			select {
 			case <-ctx.Done():
 				return
 			case <-poll:
 			}
+			requestedFor += followInterval
 			if deadline := readDeadline(file); deadline.Equal(earlier) || time.Until(deadline) <= 0 {
-				lastUnrequested = time.Now()
-			} else if time.Since(lastUnrequested) >= extraDelay {
+				requestedFor = 0
+			} else if requestedFor >= extraDelay {
 				return
 			}
 		}
