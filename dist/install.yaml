@@ -4195,8 +4195,8 @@ spec:
                 format: int64
                 type: integer
               image:
-                description: Image is the last known good etcd image, if the operator's
-                  etcdImages lists the version.
+                description: Image is the last known good etcd image, once the operator's
+                  etcdImages has listed the version.
                 type: string
               initialMembers:
                 description: InitialMembers are the names of the members that bootstrap

@@ -178,7 +178,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	Template *MemberTemplate `json:"template,omitempty"`
 
-	// Image is the last known good etcd image, if the operator's etcdImages lists the version.
+	// Image is the last known good etcd image, once the operator's etcdImages has listed the version.
 	// +optional
 	Image string `json:"image,omitempty"`
 
