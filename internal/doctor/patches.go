@@ -16,7 +16,7 @@ func (f *suspects) checkPatches(s *Subject) {
 	f.checkCron("updateStrategy.patches.schedule", p.Schedule)
 	for _, skipped := range resource.SkippedPatches(s.Cluster) {
 		if version, _ := etcdversion.Parse(skipped); version.String() != skipped {
-			f.addf("%q in the annotation skip-patches has no effect (write MAJOR.MINOR.PATCH without a leading v)", skipped)
+			f.addf("%q in the annotation skip-patches has no effect (write MAJOR.MINOR.PATCH)", skipped)
 		}
 	}
 }

@@ -36,9 +36,12 @@ func RaiseToPatch(c *v1alpha2.EtcdCluster, version, patch string) string {
 	return version
 }
 
-// SkippedPatches returns the versions in the annotation skip-patches.
-func SkippedPatches(c *v1alpha2.EtcdCluster) []string {
-	return strings.Fields(strings.ReplaceAll(c.Annotations[v1alpha2.AnnotationSkipPatches], ",", " "))
+// SkippedPatches returns the versions in the annotation skip-patches, without a leading "v".
+func SkippedPatches(c *v1alpha2.EtcdCluster) (versions []string) {
+	for version := range strings.FieldsSeq(strings.ReplaceAll(c.Annotations[v1alpha2.AnnotationSkipPatches], ",", " ")) {
+		versions = append(versions, strings.TrimPrefix(version, "v"))
+	}
+	return versions
 }
 
 // HasFailedPatch reports whether a scheduled patch has failed, and the user has not skipped it since.

@@ -33,3 +33,11 @@ func TestRequestVersionSkipsAllPatchesThatOverrideIt(t *testing.T) {
 		}
 	}
 }
+
+func TestASkippedPatchMayBeWrittenAsItsTag(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{}
+	c.Annotations = map[string]string{v1alpha2.AnnotationSkipPatches: "3.6.15, v3.6.16"}
+	if got := RaiseToPatch(c, "3.6.14", "3.6.16"); got != "3.6.14" {
+		t.Errorf("the cluster gets %s", got)
+	}
+}
