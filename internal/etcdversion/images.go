@@ -78,7 +78,7 @@ func ParseImages(list string) (Images, error) {
 		case images[version] != "":
 			return nil, fmt.Errorf("version %s is listed twice", version)
 		case !referenceForm.MatchString(reference) || OfImage(reference) != version:
-			return nil, fmt.Errorf("%q must have the form REPOSITORY:v%s@sha256:DIGEST, with 64 digits: "+
+			return nil, fmt.Errorf("%q must have the form REPOSITORY:v%s@sha256:DIGEST, with 64 digits or no digest: "+
 				"the operator reads the version from the tag, and nodes ignore the tag if there is a digest", reference, version)
 		}
 		images[version] = reference

@@ -144,6 +144,10 @@ func awaitStartupCheck(c Cluster) (Decision, bool) {
 func reportStartupCheck(c Cluster) (Decision, bool) {
 	r := c.StartupCheck
 	failure := fmt.Sprintf("rollout is blocked: the startup check with etcd %s failed: %s", r.Version, r.Message)
+	if r.OnlyForImage {
+		failure = fmt.Sprintf("members keep their image: the entry for %s in the operator's etcdImages failed the startup check: %s",
+			r.Version, r.Message)
+	}
 	switch {
 	case r.Obstacle.Holds:
 		return stall(r.Obstacle.Reason, r.Obstacle.Message)

@@ -28,7 +28,7 @@ func TestAWrongListedImageReachesNoMemberAndARightOneWaitsForARestart(t *testing
 	}
 
 	list(brokenRepository)
-	w.waitFor("the failed check is reported", func() bool { return strings.Contains(w.message(), "rollout is blocked") })
+	w.waitFor("the failed check is reported", func() bool { return strings.Contains(w.message(), "etcdImages failed") })
 	deleted := w.podByUID(types.UID(w.members()[0].Status.PodUID))
 	w.must(w.store.Delete(t.Context(), deleted))
 	w.waitFor("the member returns with its image", func() bool { return w.podByUID(deleted.UID).UID == "" && allRun("etcd") })

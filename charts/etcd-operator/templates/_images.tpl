@@ -10,7 +10,7 @@
 {{- if not (kindIs "invalid" $reference) -}}
 {{- if not (toString $reference | regexMatch (printf "%s:v%s%s" $name (regexQuoteMeta $version) $digest)) -}}
 {{- $why := "the operator reads the version from the tag, and nodes ignore the tag if there is a digest" -}}
-{{- fail (printf "etcdImages: %s must have the form REPOSITORY:v%s@sha256:DIGEST, with 64 digits: %s" (quote $reference) $version $why) -}}
+{{- fail (printf "etcdImages: %s must have the form REPOSITORY:v%s@sha256:DIGEST, with 64 digits or no digest: %s" (quote $reference) $version $why) -}}
 {{- end -}}
 {{- $entries = printf "%s=%s" $version $reference | append $entries -}}
 {{- end -}}
