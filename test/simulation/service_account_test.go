@@ -26,7 +26,7 @@ func TestMissingServiceAccountStopsNoMemberRepairOrRecovery(t *testing.T) {
 	x.expectWithin(time.Minute, "Ready names it", func() bool { return strings.Contains(x.message(), "service account mistyped") })
 	x.runTurns(100)
 	for _, pod := range pods {
-		if x.podByUID(pod.UID) == nil {
+		if x.podByUID(pod.UID).UID != pod.UID {
 			t.Errorf("%s was stopped", pod.Name)
 		}
 	}

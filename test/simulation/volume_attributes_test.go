@@ -32,7 +32,7 @@ func TestVolumeAttributesClassReachesEveryVolumeAndBlocksNothing(t *testing.T) {
 		return c != nil && c.Reason == v1alpha2.ReasonVolumeNotModified && x.ready()
 	})
 	for _, pod := range pods {
-		if x.podByUID(pod.UID) == nil {
+		if x.podByUID(pod.UID).UID != pod.UID {
 			t.Errorf("%s was restarted", pod.Name)
 		}
 	}
