@@ -34,6 +34,7 @@ func createInheritedCluster(t *testing.T) inheritedObjects {
 		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "old"},
 		Spec:       v1alpha2.EtcdClusterSpec{Replicas: ptr.To[int32](1), Version: "3.6.16"},
 	}
+	c.Spec.ImageRepository = "localhost/etcd"
 	create(t, c)
 	c.Status = v1alpha2.EtcdClusterStatus{ClusterID: "0d57393e3411e95d", ClusterToken: ns + "-old-" + string(c.UID), ReadyMembers: 1}
 	if err := kube.Status().Update(t.Context(), c); err != nil {
@@ -100,8 +101,8 @@ func checkTakeOver(t *testing.T, old inheritedObjects) {
 	g.Expect(m.UID).To(Equal(old.member.GetUID()))
 	g.Expect(m.Spec.PeerURL).To(Equal("http://old-5r2pq.old." + c.Namespace + ".svc:2380"))
 	g.Expect(m.Spec.DataDirectory).To(Equal("."))
-	g.Expect(m.Spec.Customization).To(Equal(v1alpha2.Customization{ImageRepository: "localhost/etcd"}))
-	g.Expect(c.Status.TakeOver.Customization).To(Equal(m.Spec.Customization))
+	g.Expect(c.Status.TakeOver.Customization).To(Equal(c.Spec.Customization), "the image is not recorded")
+	g.Expect(m.Spec.Customization).To(Equal(c.Spec.Customization), "the member has lost its image")
 	g.Expect(m.Status.Incarnation).To(HaveValue(Equal(v1alpha2.MemberIncarnation{
 		MemberID: "7f877606c07a7e3", VolumeUID: string(old.claim.UID),
 	})))
