@@ -52,7 +52,7 @@ var historyFields = strings.Join([]string{
 	`/(ordinal|member-id|certificates?|certificate-since|certificate-shown)=`,
 	`^Secret .* \.data\.(digest-key|key|sha256)=`,
 	// Whether a member has bootstrapped or joined the cluster.
-	`\.spec\.(initialCluster|initialAuth|bootstrap|grant)\b|\[(enable-auth|scratch)\]`,
+	`\.spec\.(initialCluster|initialAuth|bootstrap|grant)\b|\[(enable-auth|scratch)\]|/safe-to-evict-local-volumes=`,
 	`=--(initial-cluster|initial-cluster-state|grant|first-data|watch-join)=`,
 	// The last restart request.
 	`(\.spec\.|/)start=|^EtcdMember .*/template=`,
