@@ -33,11 +33,13 @@ func CustomizationObstacle(c *v1alpha2.EtcdCluster, desired v1alpha2.Customizati
 		return "", ""
 	}
 	ignored := "the change to " + strings.Join(added, ", ") + " is not rolled out: "
-	if why := firstRefusal(desired); why != "" {
-		return v1alpha2.ReasonCustomizationRefused, ignored + why
-	}
+	why := firstRefusal(desired)
 	if !allowed {
-		return v1alpha2.ReasonCustomizationNotAllowed, ignored + "the operator was installed without the chart value allowCustomization"
+		why = cmp.Or(why, "the operator was installed without the chart value allowCustomization")
+		return v1alpha2.ReasonCustomizationNotAllowed, ignored + why
+	}
+	if why != "" {
+		return v1alpha2.ReasonCustomizationRefused, ignored + why
 	}
 	return "", ""
 }

@@ -71,8 +71,8 @@ func TestWithoutPermissionMembersOnlyKeepOrLoseTheirCustomization(t *testing.T) 
 		{own{ExtraArgs: map[string]string{"cors": "other"}}, "", forbidden},
 		{own{ExtraArgs: map[string]string{"enable-pprof": ""}}, "", forbidden},
 		{own{Env: []v1alpha2.EnvVar{{Name: "NOTE", Value: "other"}}}, "", forbidden},
-		{own{ExtraArgs: map[string]string{"force-new-cluster": "true"}}, refused, refused},
-		{own{Env: []v1alpha2.EnvVar{{Name: "MEMBER_ID"}}}, refused, refused},
+		{own{ExtraArgs: map[string]string{"force-new-cluster": "true"}}, refused, forbidden},
+		{own{Env: []v1alpha2.EnvVar{{Name: "MEMBER_ID"}}}, refused, forbidden},
 	} {
 		for allowed, want := range map[bool]string{true: tc.with, false: tc.without} {
 			if got, _ := resource.CustomizationObstacle(c, tc.asked, allowed); got != want {
