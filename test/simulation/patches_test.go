@@ -339,3 +339,17 @@ func TestPatchWaitsForDeletionsWithOnDelete(t *testing.T) {
 	w.awaitPatch(isPatched)
 	w.verify()
 }
+
+func TestPatchOfALargeDatabaseReachesTheSpare(t *testing.T) {
+	x := newSequence(t, zonalFirstConsumer)
+	x.version = oldPatch
+	x.startThree(func(s *clusterSpec) { s.Storage.Size = apiresource.MustParse("30Gi") })
+	x.database = 1100 << 20
+	x.addNode("node-d", "zone-a")
+	x.addSpare()
+	schedulePatches(x.world)
+	reachPatchRun(x.world)
+	x.expectWithin(20*time.Minute, "all four members are patched", func() bool {
+		return x.ready() && x.hasReadySpare() && x.countAtVersion(newPatch) == 4 && x.patches().Target == ""
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
@@ -64,4 +65,20 @@ func TestStandbyIsPromotedAfterItsCAsExpiredWithoutTheOperator(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestStandbyIsPatchedOnlyAfterItsPromotion(t *testing.T) {
+	t.Parallel()
+	r := newRandomHistory(t, 1, features.Set{features.Standby})
+	r.version = oldPatch
+	r.createStandby(3)
+	r.change(func(s *clusterSpec) { s.UpdateStrategy.Patches = &v1alpha2.PatchSchedule{Schedule: "@every 48h"} })
+	r.within(time.Minute, never)
+	r.jump(days(3).Duration)
+	r.within(time.Minute, never)
+	r.promote()
+	r.awaitPatch(isSettledAt(oldPatch))
+	schedulePatches(r.world)
+	reachPatchRun(r.world)
+	r.awaitPatch(isPatched)
 }
