@@ -177,9 +177,12 @@ type RehearsalStatus struct {
 	// Image is the checked entry of etcdImages.
 	// +optional
 	Image string `json:"image,omitempty"`
+	// ImageFailed is true if the kubelet could not pull or start Image.
+	// +optional
+	ImageFailed bool `json:"imageFailed,omitempty"`
 	// Result is Passed, Failed or Prevented.
 	Result RehearsalResult `json:"result"`
-	// Message describes why the check failed.
+	// Message describes why the check failed or was skipped.
 	// +optional
 	Message string `json:"message,omitempty"`
 	// Time is when the check ended.

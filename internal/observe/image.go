@@ -9,11 +9,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan/etcdimage"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
-
-// The administrator's list of images is no part of the template, so a change of it restarts nobody, and cannot be rolled back.
-// Instead, members keep getting status.image until a startup check or a member has run the new reference.
 
 // useImages notes the list, and gives a listed version to a new cluster that names none.
 func (s *State) useImages(images etcdversion.Images) {
@@ -37,26 +35,48 @@ func (s *State) CheckedImage(repository string) string {
 	}
 	version := st.Template.Version
 	listed := resource.ImagesFor(resource.DesiredImages(s.imageList, s.Cluster), st.Template.Customization)[version]
-	predatesList := func(m *Member) bool { return m.Pod != nil && resource.ListedImageOf(m.Pod) == "" }
-	switch {
-	case listed == "", s.acceptsImage(listed):
-		return listed
-	case etcdversion.OfImage(st.Image) == version:
-		return st.Image
-	case slices.ContainsFunc(s.Members, predatesList):
-		return resource.EtcdImage(repository, nil, version, v1alpha2.Customization{})
+	c := etcdimage.Cluster{
+		Recorded:            st.Image,
+		Listed:              listed,
+		Check:               ImageCheck(s.Cluster, listed),
+		SuccessorCannotPull: cannotPullEtcd(s.Recovery().SuccessorPod()),
 	}
-	return listed
+	for _, m := range s.Members {
+		switch {
+		case m.Pod == nil:
+		case resource.ListedImageOf(m.Pod) == "":
+			c.Unlisted = resource.EtcdImage(repository, nil, version, v1alpha2.Customization{})
+		case resource.ListedImageOf(m.Pod) == listed && kube.IsReady(m.Pod):
+			c.ServesWithListed = true
+		}
+	}
+	return etcdimage.KnownGood(c)
 }
 
-// acceptsImage reports whether a listed reference replaces status.image: it has run, or a recovery cannot pull status.image.
-func (s *State) acceptsImage(listed string) bool {
-	check := resource.ImageCheckOf(s.Cluster, listed)
-	servesWithIt := func(m *Member) bool {
-		return m.Pod != nil && kube.IsReady(m.Pod) && resource.ListedImageOf(m.Pod) == listed
+// ImageCheck returns the result of the last startup check for a listed reference.
+func ImageCheck(c *v1alpha2.EtcdCluster, listed string) etcdimage.Check {
+	r := c.Status.Rollout
+	if listed == "" || r == nil || r.Rehearsal == nil || r.Rehearsal.Image != listed {
+		return etcdimage.Unchecked
 	}
-	return check == resource.ImagePassed || slices.ContainsFunc(s.Members, servesWithIt) ||
-		(check != resource.ImageFailed && cannotPullEtcd(s.Recovery().SuccessorPod()))
+	switch check := r.Rehearsal; {
+	case check.Result == v1alpha2.RehearsalFailed, check.ImageFailed:
+		return etcdimage.Failed
+	case check.Result != v1alpha2.RehearsalPassed:
+		return etcdimage.Unchecked
+	case check.Message != "":
+		return etcdimage.Skipped
+	}
+	return etcdimage.Passed
+}
+
+// ListedImageFails reports whether the kubelet cannot start the container of the startup check with the listed image.
+func (ro *RolloutObserver) ListedImageFails() bool {
+	if ro.checkPod == nil || resource.ListedImageOf(ro.checkPod) == "" {
+		return false
+	}
+	check := kube.ResultOf(ro.checkPod, resource.StartupCheckContainer)
+	return check.IsStuck() && check.Delayed.Name == resource.StartupCheckContainer
 }
 
 func cannotPullEtcd(pod *corev1.Pod) bool {

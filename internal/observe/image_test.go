@@ -128,3 +128,18 @@ func TestARecoveryThatCannotPullTheCheckedImageGetsTheListedOne(t *testing.T) {
 		t.Errorf("got %s, want %s", got, listed)
 	}
 }
+
+func TestAFailedPullIsRecognizedAfterAPolicyHasRewrittenTheImage(t *testing.T) {
+	s := stateWithNewVersion()
+	s.StartupCheck = resource.StartupCheck(s.Cluster, resource.StartupCheckIntent{EtcdImages: etcdversion.Images{"3.6.16": "wrong:v3.6.16"}})
+	for reason, want := range map[string]bool{"ContainerCreating": false, "ImagePullBackOff": true} {
+		s.StartupCheck.Status.ContainerStatuses = []corev1.ContainerStatus{{
+			Name:  resource.StartupCheckContainer,
+			Image: "mirror/etcd:v3.6.16",
+			State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}},
+		}}
+		if got := specRollout(s).ListedImageFails(); got != want {
+			t.Errorf("%s: got %t", reason, got)
+		}
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -60,32 +59,6 @@ func lastStartupCheck(c *v1alpha2.EtcdCluster) v1alpha2.RehearsalStatus {
 		return *r.Rehearsal
 	}
 	return v1alpha2.RehearsalStatus{}
-}
-
-// ImageCheck is the result of the last startup check for an image.
-type ImageCheck int
-
-// The results.
-const (
-	ImageUnchecked ImageCheck = iota
-	ImagePassed
-	ImageSkipped // the check found no node
-	ImageFailed  // etcd did not start, or the kubelet has named the image as the obstacle
-)
-
-// ImageCheckOf returns the result for a listed reference.
-func ImageCheckOf(c *v1alpha2.EtcdCluster, reference string) ImageCheck {
-	switch check := lastStartupCheck(c); {
-	case reference == "", check.Image != reference:
-		return ImageUnchecked
-	case check.Result == v1alpha2.RehearsalPassed && check.Message == "":
-		return ImagePassed
-	case check.Result == v1alpha2.RehearsalPassed:
-		return ImageSkipped
-	case check.Result == v1alpha2.RehearsalFailed, strings.Contains(check.Message, reference):
-		return ImageFailed
-	}
-	return ImageUnchecked
 }
 
 // EtcdImage returns the image for a version of etcd: the cluster's custom one, the listed one, or the one in repository.

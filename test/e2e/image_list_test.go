@@ -6,8 +6,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
@@ -43,6 +45,7 @@ func TestWrongDigestStopsNoMemberAndCanBeCorrected(t *testing.T) {
 	setOperatorVariables(t, "ETCD_IMAGES="+etcdVersion+"="+image+"@sha256:"+strings.Repeat("0", 64))
 	stuck := newCluster(t, replicas(1))
 	running.awaitCondition(v1alpha2.ConditionReady, "False "+v1alpha2.ReasonRehearsalFailed)
+	running.Expect(running.get().Status.Rollout.Rehearsal.ImageFailed).To(gomega.BeTrue())
 	deleted := running.pods()[0]
 	running.Expect(testbed.Delete(t.Context(), &deleted)).To(gomega.Succeed())
 	running.await("the member returns with its previous image", func() {
@@ -70,4 +73,33 @@ func TestWrongDigestStopsNoMemberAndCanBeCorrected(t *testing.T) {
 	restored := newClusterIn(t, stuck.namespace, "copy", replicas(1), restoredFromSnapshot("now"))
 	restored.awaitReady(1)
 	restored.Expect(restored.value("state")).To(gomega.Equal("saved"))
+}
+
+// Each node has a member that repels the Pod of the startup check, so only a member can show that the digest is wrong.
+func TestWrongDigestWithoutAStartupCheckCostsNoQuorum(t *testing.T) {
+	w := newBusyCluster(t, 3, withLimits, func(o *v1alpha2.EtcdCluster) {
+		o.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].LabelSelector = &metav1.LabelSelector{}
+	})
+	before := w.identity()
+	t.Cleanup(func() { setOperatorVariables(t, "ETCD_IMAGES-") })
+	setOperatorVariables(t, "ETCD_IMAGES="+etcdVersion+"="+bed.EtcdImage(etcdVersion)+"@sha256:"+strings.Repeat("0", 64))
+	w.await("the check is skipped", func() {
+		w.Expect(w.get().Status.Rollout).To(gomega.HaveField("Rehearsal.Message", gomega.ContainSubstring("skipped")))
+	})
+	stopped := w.watchStopped()
+	old := w.pods()
+	w.change(func(o *v1alpha2.EtcdCluster) {
+		metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha2.AnnotationRestartedAt, time.Now().Format(time.RFC3339))
+	})
+	w.await("all members have restarted with their previous image", func() {
+		for _, previous := range old {
+			pod := w.pod(previous.Name)
+			w.Expect(pod.UID).NotTo(gomega.Equal(previous.UID))
+			w.Expect(pod.Spec.Containers[0].Image).To(gomega.Equal(bed.EtcdImage(etcdVersion)))
+		}
+	})
+	w.awaitReady(3)
+	w.Expect(stopped()).To(gomega.BeNumerically("<=", 1), "highest number of members that were stopped at once")
+	w.expectSurvivors(before)
+	w.stopAndVerify(w.load)
 }

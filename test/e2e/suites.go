@@ -259,6 +259,7 @@ var suites = map[string][]string{
 		"TestVersionThatCannotStartReachesNoMember",
 		"TestWaitingUpgradeHoldsUpNoOtherSettings",
 		"TestWrongDigestStopsNoMemberAndCanBeCorrected",
+		"TestWrongDigestWithoutAStartupCheckCostsNoQuorum",
 	},
 	"production": {
 		"TestDefaultClusterIsCreatedHealedAndRolled",

@@ -168,10 +168,14 @@ func (r *Reconciler) recordFailure(ctx context.Context, s *observe.State, step p
 }
 
 func (r *Reconciler) recordStartupCheck(ctx context.Context, s *observe.State, observed plan.Cluster, step plan.RecordStartupCheck) error {
-	requested := s.Rollout(observed.RolloutChoice).Requested()
+	ro := s.Rollout(observed.RolloutChoice)
 	result := &v1alpha2.RehearsalStatus{
-		Template: resource.StartupCheckHash(requested), Result: observe.StartupCheckResult(step.Result), Message: step.Message,
-		Time: metav1.NewTime(r.Now()), Image: s.Rollout(observed.RolloutChoice).ListedImage(),
+		Template:    resource.StartupCheckHash(ro.Requested()),
+		Image:       ro.ListedImage(),
+		ImageFailed: ro.ListedImageFails(),
+		Result:      observe.StartupCheckResult(step.Result),
+		Message:     step.Message,
+		Time:        metav1.NewTime(r.Now()),
 	}
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Rehearsal = result })
 }

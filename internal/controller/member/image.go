@@ -10,18 +10,16 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan/etcdimage"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// etcdImages returns the list for the member's next Pod. It tries an unproven reference in two cases: in place of a skipped startup check,
-// until the Pod fails, and if it cannot pull its image and so has nothing to lose.
+// etcdImages returns the list for the member's next Pod.
 func (r *Reconciler) etcdImages(s *memberState) etcdversion.Images {
-	check := resource.ImageCheckOf(s.cluster, r.EtcdImages[s.member.Spec.Version])
-	triesListed := check != resource.ImageFailed && s.anyEtcdContainer(cannotPull)
-	if check == resource.ImageSkipped {
-		triesListed = !s.anyEtcdContainer(failsToStart)
-	}
-	if triesListed {
+	check := observe.ImageCheck(s.cluster, r.EtcdImages[s.member.Spec.Version])
+	pod := etcdimage.Pod{CannotPull: s.anyEtcdContainer(cannotPull), FailsToStart: s.anyEtcdContainer(failsToStart)}
+	if etcdimage.TriesListed(check, pod) {
 		return resource.DesiredImages(r.EtcdImages, s.cluster)
 	}
 	return resource.ClusterImages(r.EtcdImages, s.cluster)

@@ -65,12 +65,13 @@ func TestAFailingPodEndsWithTheCheckedImageUnlessTheListedOneMayWork(t *testing.
 	}{
 		"skipped":  {v1alpha2.RehearsalPassed, "skipped", listed, checked},
 		"failed":   {v1alpha2.RehearsalFailed, "etcd does not start", checked, checked},
-		"no image": {v1alpha2.RehearsalPrevented, "image " + listed + ": ErrImagePull", checked, checked},
+		"no image": {v1alpha2.RehearsalPrevented, "image mirror/etcd:v3.6.16: ErrImagePull", checked, checked},
 		"no quota": {v1alpha2.RehearsalPrevented, "exceeded quota", checked, listed},
 	} {
 		w := newWorld(t, func(c *v1alpha2.EtcdCluster) {
 			c.Status.Image = checked
 			c.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{Image: listed, Result: tc.result, Message: tc.message}}
+			c.Status.Rollout.Rehearsal.ImageFailed = name == "no image"
 		})
 		w.r.EtcdImages = etcdversion.Images{"3.6.16": listed}
 		w.settle()

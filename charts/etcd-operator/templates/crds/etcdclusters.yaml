@@ -5429,8 +5429,13 @@ spec:
                       image:
                         description: Image is the checked entry of etcdImages.
                         type: string
+                      imageFailed:
+                        description: ImageFailed is true if the kubelet could not
+                          pull or start Image.
+                        type: boolean
                       message:
-                        description: Message describes why the check failed.
+                        description: Message describes why the check failed or was
+                          skipped.
                         type: string
                       result:
                         description: Result is Passed, Failed or Prevented.
