@@ -2,7 +2,10 @@
 
 package database
 
-// adviseReading and release do nothing here. Only on Linux do they call madvise, to limit the memory that reading a database takes.
+// Only Linux gets advice on how a database is read.
+
 func (p *pages) adviseReading() {}
+
+func (p *pages) request(_, _ int64) {}
 
 func (p *pages) release() {}

@@ -64,7 +64,8 @@ func Inspect(path string) (Facts, error) {
 
 // InspectHeader is like Inspect, but fast and without HashKV. Use it only if the same bytes were inspected before.
 func InspectHeader(path string) (Facts, error) {
-	return openAndRead(func() (*os.File, error) { return os.Open(path) }, readHeader)
+	read := func(tx *bbolt.Tx, _ *os.File) (Facts, error) { return readHeader(tx) }
+	return openAndRead(func() (*os.File, error) { return os.Open(path) }, read)
 }
 
 // InspectFile is like Inspect, but opens the file with open.
@@ -72,17 +73,21 @@ func InspectFile(open func() (*os.File, error)) (facts Facts, err error) {
 	return openAndRead(open, readAll)
 }
 
-func openAndRead(open func() (*os.File, error), read func(*bbolt.Tx) (Facts, error)) (facts Facts, err error) {
+func openAndRead(open func() (*os.File, error), read func(*bbolt.Tx, *os.File) (Facts, error)) (facts Facts, err error) {
 	err = recoverPanics(func() error {
+		file, err := open() // bbolt closes it
+		if err != nil {
+			return fmt.Errorf("open: %w", err)
+		}
 		db, err := bbolt.Open("", 0, &bbolt.Options{
-			ReadOnly: true, Timeout: lockTimeout, OpenFile: func(string, int, os.FileMode) (*os.File, error) { return open() },
+			ReadOnly: true, Timeout: lockTimeout, OpenFile: func(string, int, os.FileMode) (*os.File, error) { return file, nil },
 		})
 		if err != nil {
 			return fmt.Errorf("open: %w", err)
 		}
 		defer db.Close()
 		return db.View(func(tx *bbolt.Tx) error {
-			facts, err = read(tx)
+			facts, err = read(tx, file)
 			return err
 		})
 	})
@@ -159,12 +164,13 @@ func readHeader(tx *bbolt.Tx) (Facts, error) {
 }
 
 // readAll reads the whole database.
-func readAll(tx *bbolt.Tx) (Facts, error) {
+func readAll(tx *bbolt.Tx, file *os.File) (Facts, error) {
 	f, err := readHeader(tx)
 	if err != nil {
 		return Facts{}, err
 	}
-	hash, known, err := hashKV(tx.Bucket(bucketKey), f.CompactRevision, newPages(tx))
+	p := newPages(tx, file)
+	hash, known, err := hashKV(tx.Bucket(bucketKey), f.CompactRevision, p)
 	if err != nil {
 		return Facts{}, err
 	}
@@ -172,7 +178,7 @@ func readAll(tx *bbolt.Tx) (Facts, error) {
 		f.HashKV = hash
 		f.HashKVKnown = true
 	}
-	return f, readOtherBuckets(tx)
+	return f, readOtherBuckets(tx, p)
 }
 
 // compactions returns the revisions of the last finished and the last scheduled compaction.
@@ -200,11 +206,15 @@ func parseRevision(key []byte) (int64, error) {
 }
 
 // readOtherBuckets reads all other buckets, so that unreadable pages are found now and not during a restore.
-func readOtherBuckets(tx *bbolt.Tx) error {
+func readOtherBuckets(tx *bbolt.Tx, p *pages) error {
 	return tx.ForEach(func(name []byte, bucket *bbolt.Bucket) error {
 		if bytes.Equal(name, bucketKey) {
 			return nil
 		}
-		return bucket.ForEach(func(_, _ []byte) error { return nil })
+		ahead := p.readAheadIn(bucket)
+		return bucket.ForEach(func(key, _ []byte) error {
+			ahead.reach(key)
+			return nil
+		})
 	})
 }

@@ -35,7 +35,7 @@ func hashKV(keys *bbolt.Bucket, compacted int64, p *pages) (hash uint32, known b
 	sum := crc32.New(crc32.MakeTable(crc32.Castagnoli))
 	_, _ = sum.Write(bucketKey)
 	err = keys.ForEach(func(key, value []byte) error {
-		p.countRead(key, value)
+		p.readRow(key, value)
 		revision, err := parseRevision(key)
 		if err != nil {
 			return err
@@ -88,7 +88,7 @@ func (c *changedKeys) collect(keys *bbolt.Bucket, compacted int64, p *pages) (kn
 	first[8] = '_'
 	cursor := keys.Cursor()
 	for at, value := cursor.Seek(first); at != nil; at, value = cursor.Next() {
-		p.countRead(at, value)
+		p.readRow(at, value)
 		key, err := keyOf(value)
 		if err != nil {
 			return false, err
@@ -102,7 +102,7 @@ func (c *changedKeys) collect(keys *bbolt.Bucket, compacted int64, p *pages) (kn
 		}
 	}
 	c.compact()
-	c.hasNone, err = c.allDeleted(keys)
+	c.hasNone, err = c.allDeleted(keys, p)
 	return true, err
 }
 
@@ -112,10 +112,11 @@ func (c *changedKeys) compact() {
 }
 
 // allDeleted reports whether all keys are deleted. In this case etcd skips no revisions.
-func (c *changedKeys) allDeleted(keys *bbolt.Bucket) (bool, error) {
+func (c *changedKeys) allDeleted(keys *bbolt.Bucket, p *pages) (bool, error) {
 	deleted := map[uint64]bool{}
 	cursor := keys.Cursor()
 	for at, value := cursor.Last(); at != nil; at, value = cursor.Prev() {
+		p.readRow(at, value)
 		key, err := keyOf(value)
 		if err != nil {
 			return false, err

@@ -10,6 +10,8 @@ import (
 // pages are the memory-mapped pages of a database file. After a complete read, all of them would count as memory of this process. So they
 // are released regularly.
 type pages struct {
+	file          *os.File
+	keys          *readAhead // in the bucket "key"
 	address, size uintptr
 	last          uintptr // last span that was read
 	unreleased    int     // bytes that were mapped since the last release
@@ -25,17 +27,32 @@ const (
 )
 
 // newPages tells Linux how the file will be read. Other systems get no advice.
-func newPages(tx *bbolt.Tx) *pages {
-	p := &pages{address: tx.DB().Info().Data, size: uintptr(tx.Size())}
+func newPages(tx *bbolt.Tx, file *os.File) *pages {
+	p := &pages{file: file, address: tx.DB().Info().Data, size: uintptr(tx.Size())}
+	p.keys = p.readAheadIn(tx.Bucket(bucketKey))
 	p.size -= p.size % uintptr(os.Getpagesize())
 	p.adviseReading()
 	return p
 }
 
+// readRow prepares for reading a row of the bucket "key".
+func (p *pages) readRow(key, value []byte) {
+	const largeValue = 16 << 10 // a leaf with such values may exceed maxLeafPages
+	p.keys.reach(key)
+	if len(value) > largeValue {
+		p.request(int64(addressOf(value)-p.address), int64(len(value)))
+	}
+	p.countRead(key, value)
+}
+
+func addressOf(data []byte) uintptr {
+	return uintptr(unsafe.Pointer(unsafe.SliceData(data))) //nolint:gosec // only the address is used
+}
+
 // countRead records that a key and the value behind it were read. Once releaseAfter bytes are mapped, it releases all pages. Released
 // pages stay in the node's cache and are mapped again when needed.
 func (p *pages) countRead(key, value []byte) {
-	first := uintptr(unsafe.Pointer(unsafe.SliceData(key))) / span //nolint:gosec // only the address is used, for counting
+	first := addressOf(key) / span
 	last := first + uintptr(len(key)+len(value))/span
 	if first != p.last {
 		p.unreleased += span

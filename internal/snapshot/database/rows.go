@@ -44,11 +44,11 @@ type Reader struct {
 // Read opens the database at path, calls use, and returns use's error. Row data is only valid until use returns.
 func Read(path string, use func(*Reader) error) error {
 	var failed error
-	_, err := openAndRead(func() (*os.File, error) { return os.Open(path) }, func(tx *bbolt.Tx) (Facts, error) {
+	_, err := openAndRead(func() (*os.File, error) { return os.Open(path) }, func(tx *bbolt.Tx, file *os.File) (Facts, error) {
 		facts, err := readHeader(tx)
 		if err == nil {
 			done, begun := compactions(tx)
-			failed = use(&Reader{Revision: facts.Revision, Compacted: max(done, begun), tx: tx, pages: newPages(tx)})
+			failed = use(&Reader{Revision: facts.Revision, Compacted: max(done, begun), tx: tx, pages: newPages(tx, file)})
 		}
 		return facts, err
 	})
@@ -61,8 +61,10 @@ func (r *Reader) Entries(bucket string) (all []Entry) {
 	if found == nil {
 		return nil
 	}
+	ahead := r.pages.readAheadIn(found)
 	cursor := found.Cursor()
 	for key, value := cursor.First(); key != nil; key, value = cursor.Next() {
+		ahead.reach(key)
 		all = append(all, Entry{bytes.Clone(key), bytes.Clone(value)})
 	}
 	return all
@@ -109,7 +111,7 @@ func (s *Scanner) Scan() bool {
 	if s.key == nil {
 		return false
 	}
-	s.pages.countRead(s.key, s.value)
+	s.pages.readRow(s.key, s.value)
 	revision, err := parseRevision(s.key)
 	if err != nil {
 		s.Err = fmt.Errorf("%w: %w", ErrDamaged, err)
