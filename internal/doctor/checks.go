@@ -62,6 +62,8 @@ var Checks = []Check{
 	{"LogNearMemory", Warning, "Raise the memory limit, or set `options.snapshotCatchUpEntries` (to etcd's 5000 if your writes are smaller).",
 		logNearMemory},
 	{"DataNearMemory", Warning, "Raise `resources.limits.memory` above `storage.size`.", dataNearMemory},
+	{"DatabaseAboveMemory", Warning, "Raise `resources.requests.memory` and any limit above the size of the database. Without that page " +
+		"cache, starts and restores take several times as long.", databaseAboveMemory},
 	{"DatabaseNearQuota", Warning, "Raise `options.quotaBackendBytes`, or reduce the keys, leases or history that take the space: " +
 		"`kubectl etcd usage CLUSTER`", databaseNearQuota},
 	{"NoCompaction", Warning, "Set `options.autoCompactionRetention`. Old values fill the quota, and etcd's hash check never runs.",

@@ -116,3 +116,17 @@ func noMemoryRequest(s *Subject) string {
 	}
 	return "the members request no memory"
 }
+
+// databaseAboveMemory finds a database that the page cache cannot hold, or only while the node has memory to spare.
+func databaseAboveMemory(s *Subject) string {
+	set := resource.WithDefaultRequests(resource.ResourcesOf(s.Cluster))
+	for _, m := range s.PlannerInput.Members {
+		switch limit, request := set.Limits.Memory(), set.Requests.Memory(); {
+		case !limit.IsZero() && m.DBSize > limit.Value():
+			return fmt.Sprintf("the database of %s has %d MiB, more than the memory limit of %s", m.Name, m.DBSize>>20, limit)
+		case !request.IsZero() && m.DBSize > request.Value():
+			return fmt.Sprintf("the database of %s has %d MiB, more than the memory request of %s", m.Name, m.DBSize>>20, request)
+		}
+	}
+	return ""
+}

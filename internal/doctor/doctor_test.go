@@ -193,10 +193,11 @@ var risks = map[string]func(*Subject){
 	"VolumeGrowthBlocked": func(s *Subject) {
 		s.PlannerInput.VolumeGrowth = plan.VolumeGrowth{Limit: 1 << 30, Volumes: []plan.GrowingVolume{{Member: "a", NotExpandable: true}}}
 	},
-	"SmallVolume":      func(s *Subject) { s.PlannerInput.Space = plan.Space{Quota: 128 << 20, Volume: 256 << 20} },
-	"LogNearVolume":    func(s *Subject) { s.startWithoutFlags("3.6.16") },
-	"LogNearMemory":    func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("128Mi") },
-	"WriteSizeLimited": func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("1Gi") },
+	"SmallVolume":         func(s *Subject) { s.PlannerInput.Space = plan.Space{Quota: 128 << 20, Volume: 256 << 20} },
+	"LogNearVolume":       func(s *Subject) { s.startWithoutFlags("3.6.16") },
+	"LogNearMemory":       func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("128Mi") },
+	"WriteSizeLimited":    func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("1Gi") },
+	"DatabaseAboveMemory": func(s *Subject) { s.PlannerInput.Members[1].DBSize = 1100 << 20 },
 	"DataNearMemory": func(s *Subject) {
 		s.limitMemory("1Gi")
 		s.Cluster.Spec.Storage = v1alpha2.StorageSpec{Medium: v1alpha2.StorageMediumMemory, Size: apiresource.MustParse("1Gi")}

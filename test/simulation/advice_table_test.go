@@ -86,6 +86,8 @@ var adviceCases = []adviceCase{
 	{"LogNearMemory limit", given(memoryLimit("128Mi")), does("Raise the memory limit", edit("resources.limits.memory", "1Gi"))},
 	{"LogNearMemory entries", given(memoryLimit("128Mi")), sets("options.snapshotCatchUpEntries", "5000")},
 	{"DataNearMemory", given("storage: {medium: Memory}, " + memoryLimit("1Gi")), sets("resources.limits.memory", "2Gi")},
+	{"DatabaseAboveMemory request", given("", keysTake(200)), sets("resources.requests.memory", "1Gi")},
+	{"DatabaseAboveMemory limit", given(memoryLimit("256Mi"), keysTake(300)), does("any limit", edit("resources.limits.memory", "1Gi"))},
 	{"DatabaseNearQuota free", given(smallQuota, databaseHas(220, 120)), runs("defrag")},
 	{"DatabaseNearQuota keys", given(smallQuota, keysTake(220)), sets("options.quotaBackendBytes", "536870912")},
 	{"NoCompaction", given("", func(a *admin) { a.overwrite(1000) }, daysPass(1)), sets("options.autoCompactionRetention", "1h")},
