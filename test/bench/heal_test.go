@@ -113,6 +113,14 @@ type benchCluster struct {
 
 func newBenchCluster(t *testing.T, b *bed.Bed, medium v1alpha2.StorageMedium, megabytes int) *benchCluster {
 	t.Helper()
+	p := newEmptyCluster(t, b, medium, megabytes)
+	p.writeData(megabytes)
+	return p
+}
+
+// newEmptyCluster returns a cluster with room for that much data.
+func newEmptyCluster(t *testing.T, b *bed.Bed, medium v1alpha2.StorageMedium, megabytes int) *benchCluster {
+	t.Helper()
 	size := resource.NewQuantity(int64(256+8*megabytes)<<20, resource.BinarySI)
 	p := &benchCluster{t: t, Bed: b, cluster: &v1alpha2.EtcdCluster{
 		ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"},
@@ -129,7 +137,6 @@ func newBenchCluster(t *testing.T, b *bed.Bed, medium v1alpha2.StorageMedium, me
 	}
 	p.must(p.Create(t.Context(), p.cluster))
 	p.await("ready", p.ready)
-	p.writeData(megabytes)
 	return p
 }
 

@@ -38,7 +38,8 @@ func TestLargeDatabase(t *testing.T) {
 	p := newLargeCluster(t, b, megabytes)
 	fmt.Printf("\n%d MB of data, in files of %s\n\n", megabytes, p.refresh().Status.DBSize)
 	defer func() {
-		fmt.Printf("\n%-12s %8s %14s %12s %12s %10s\n", "OPERATION", "SECONDS", "FAILED WRITES", "SLOWEST", "OPERATOR MB", "AGENT MB")
+		fmt.Printf("\n%-12s %8s %14s %12s %12s %10s %10s\n",
+			"OPERATION", "SECONDS", "FAILED WRITES", "SLOWEST", "OPERATOR MB", "AGENT MB", "MB READ")
 		fmt.Print(strings.Join(p.rows, ""))
 	}()
 	for _, o := range []struct {
@@ -84,7 +85,7 @@ func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
 	p := &benchCluster{t: t, Bed: b, cluster: c}
 	p.must(p.Create(t.Context(), c))
 	p.await("ready", p.ready)
-	p.writeSmallValues(megabytes)
+	p.writeAged(megabytes)
 	store := &snapshotBench{benchCluster: p}
 	store.prepareStore()
 	return &largeCluster{sickCluster: p.withServiceClients(), store: store, line: watchTimeline(t, b, c.Namespace)}
@@ -98,29 +99,6 @@ func withLessMemoryThan(megabytes int) corev1.ResourceRequirements {
 	return corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceMemory: mebibytes(megabytes * 3 / 4)}}
 }
 
-// writeSmallValues writes values of 4 KB, as Kubernetes does. With those of writeData, etcd would need more memory than it has data.
-func (p *benchCluster) writeSmallValues(megabytes int) {
-	const writers, bytes, perWrite = 32, 3900, 4
-	etcd, value := p.dial(), strings.Repeat("x", bytes)
-	defer etcd.Close()
-	var all sync.WaitGroup
-	for writer := range writers {
-		all.Go(func() {
-			for n := 0; n < megabytes*1_000_000/bytes/writers && p.t.Context().Err() == nil; {
-				var puts []clientv3.Op
-				for i := range perWrite {
-					puts = append(puts, clientv3.OpPut(fmt.Sprintf("fill/%d/%d", writer, n+i), value))
-				}
-				if _, err := etcd.Txn(p.t.Context()).Then(puts...).Commit(); err == nil {
-					n += perWrite
-				}
-			}
-		})
-	}
-	all.Wait()
-	p.await("ready", p.ready)
-}
-
 // measure prints what an operation costs.
 func (p *largeCluster) measure(name string, run func()) {
 	p.await("ready", p.ready)
@@ -128,13 +106,15 @@ func (p *largeCluster) measure(name string, run func()) {
 	failed, began := p.failedWrites(), time.Now()
 	p.load.TakeSlowest()
 	peaks := p.watchMemory()
+	readBefore := p.megabytesRead()
 	run()
 	took := time.Since(began)
+	read := p.megabytesRead() - readBefore
 	acks := journal.Acks()
 	p.await("writes", func() bool { return journal.Acks() > acks+100 })
 	operator, agent := peaks()
-	row := fmt.Sprintf("%-12s %8.1f %14d %12.2f %12d %10d\n", name, took.Seconds(), p.failedWrites()-failed,
-		p.load.TakeSlowest().Seconds(), operator/1e6, agent/1e6)
+	row := fmt.Sprintf("%-12s %8.1f %14d %12.2f %12d %10d %10d\n", name, took.Seconds(), p.failedWrites()-failed,
+		p.load.TakeSlowest().Seconds(), operator/1e6, agent/1e6, read)
 	p.rows = append(p.rows, row)
 	fmt.Print(row)
 	p.line.show(began)

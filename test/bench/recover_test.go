@@ -27,12 +27,15 @@ func TestRecovery(t *testing.T) {
 	serving := &harmCase{name: "until writes are accepted", goal: "15 s; with 2 GB, twice the time by hand"}
 	byHand := &harmCase{name: "by hand, without Kubernetes"}
 	whole := &harmCase{name: "until all members are ready"}
-	p := newBenchCluster(t, b, v1alpha2.StorageMediumDefault, megabytes)
+	p := newEmptyCluster(t, b, v1alpha2.StorageMediumDefault, megabytes)
+	p.writeAged(megabytes)
 	line := watchTimeline(t, b, p.cluster.Namespace)
 	for range count {
 		survivor := p.refresh().Status.Members[2].Name
 		p.loseQuorum()
+		readBefore := p.megabytesRead()
 		byHand.record(p.recoverByHand(survivor))
+		readBetween := p.megabytesRead()
 		began := time.Now()
 		p.request(v1alpha2.RecoverySpec{Token: p.refresh().Status.QuorumLoss.Token})
 		p.await(serving.name, func() bool {
@@ -42,6 +45,7 @@ func TestRecovery(t *testing.T) {
 		})
 		p.writeData(0)
 		serving.record(time.Since(began))
+		fmt.Printf("MB read: %d by hand, %d by the recovery\n", readBetween-readBefore, p.megabytesRead()-readBetween)
 		p.await(whole.name, p.ready)
 		whole.record(time.Since(began))
 		line.show(began)
@@ -58,7 +62,8 @@ func TestRestoreInPlace(t *testing.T) {
 		t.Fatal(err)
 	}
 	gap, whole := &harmCase{name: "longest time without a write", goal: "10 s with 1 GB"}, &harmCase{name: "until all members are ready"}
-	s := &snapshotBench{benchCluster: newBenchCluster(t, b, v1alpha2.StorageMediumDefault, megabytes)}
+	s := &snapshotBench{benchCluster: newEmptyCluster(t, b, v1alpha2.StorageMediumDefault, megabytes)}
+	s.writeAged(megabytes)
 	s.prepareStore()
 	s.takeSnapshot(s.bucket.Location("", false))
 	for range count {
