@@ -101,6 +101,11 @@ func start(o options) error {
 	if err := o.launcher.Admit(); err != nil {
 		return err
 	}
+	if o.install != "" { // the command fetches the data
+		if err := o.launcher.Volume.DiscardUnfinishedRestore(); err != nil {
+			return err
+		}
+	}
 	if o.peers != "" {
 		if err := o.hosts.Write(""); err != nil { // not fatal: the disk of the node may be full, and DNS resolves the names too
 			fmt.Fprintln(os.Stderr, "etcd-launcher:", err)
@@ -163,6 +168,7 @@ func parseArgs(args []string) (options, error) {
 	flags.StringVar(&o.awaitedHost, "await-host", "", "DNS name of the member, to wait for before its first start; empty does not wait")
 	flags.StringVar(&o.joining, "watch-join", "", "URL of etcd's metrics, to watch the first start of a joining member; empty watches nothing")
 	flags.StringVar(&o.snapshot.File, "restore", "", "snapshot to restore before the first start; empty restores nothing")
+	flags.StringVar(&o.snapshot.Agent, "restore-agent", "", "program that restores the snapshot without copying it, if it exists")
 	flags.Int64Var(&o.snapshot.Bump, "revision-bump", 0, "number to add to the revision of the snapshot")
 	flags.Int64Var(&o.snapshot.MinRevision, "min-revision", 0, "revision to raise the snapshot to if --revision-bump leaves it lower")
 	flags.StringVar(&o.initialData.File, "first-data", "", "file with the data that all initial members start with; empty starts without data")

@@ -86,7 +86,7 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 	case kind == task.Inspect:
 		report.Member, err = a.inspectMember(t)
 	case kind == task.Fetch:
-		return a.fetchAny(ctx, t)
+		return a.fetchForRestore(ctx, t)
 	case kind == task.Send:
 		err = a.send(ctx, t)
 	case kind == task.Reach:

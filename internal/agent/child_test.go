@@ -28,6 +28,14 @@ type childOrder struct {
 }
 
 func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == "snapshot" { // the launcher runs the test binary as its agent
+		cmd := Command(os.Getenv)
+		cmd.SetArgs(os.Args[2:])
+		if cmd.Execute() != nil {
+			os.Exit(1)
+		}
+		return
+	}
 	text := os.Getenv(childVariable)
 	if text == "" {
 		// All agents of this process read the same credentials, so a test that changes them must not be parallel.

@@ -40,6 +40,7 @@ func Command(getenv func(string) string) *cobra.Command {
 	} {
 		cmd.AddCommand(taskCommand(kind, short, getenv))
 	}
+	cmd.AddCommand(stubCommands()...)
 	cmd.AddCommand(&cobra.Command{
 		Use: "install FILE", Short: "Copy this program to a file", Args: cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error { return launcher.Install(args[0]) },

@@ -64,7 +64,7 @@ func (a *Agent) copyMember(ctx context.Context, t task.Task) error {
 		return nil
 	}
 	temporary := t.File + ".tmp"
-	if err := errors.Join(os.RemoveAll(temporary), os.RemoveAll(t.File)); err != nil {
+	if err := errors.Join(os.RemoveAll(temporary), os.RemoveAll(t.File), linkSnapDir(t, temporary)); err != nil {
 		return scratchError(fmt.Errorf("prepare the scratch directory: %w", err))
 	}
 	if err := a.copyData(ctx, t, temporary); err != nil {
@@ -78,6 +78,16 @@ func (a *Agent) copyMember(ctx context.Context, t task.Task) error {
 	}
 	a.Log.Info("copied the member's data directory", "to", t.File)
 	return nil
+}
+
+// linkSnapDir lets the database of a copy go straight to the member's volume. The WAL stays on the node: the volume may be too small.
+func linkSnapDir(t task.Task, dir string) error {
+	if t.SnapDir == "" {
+		return nil
+	}
+	link := filepath.Dir(memberdata.DatabasePath(dir))
+	return errors.Join(os.RemoveAll(t.SnapDir), os.MkdirAll(t.SnapDir, 0o700), os.MkdirAll(filepath.Dir(link), 0o700),
+		os.Symlink(t.SnapDir, link))
 }
 
 func (a *Agent) copyData(ctx context.Context, t task.Task, to string) error {
@@ -138,11 +148,11 @@ func (a *Agent) setSnapshotAccess(t task.Task, file string) error {
 	if t.Access == "" && t.InitialAuth == "" {
 		return nil
 	}
-	return changeSnapshot(file, func() error { return a.setAccess(t, file) })
+	return changeSnapshot(t, file, func() error { return a.setAccess(t, file) })
 }
 
-// changeSnapshot removes the checksum at the end of a file, and appends a new one after the change.
-func changeSnapshot(file string, change func() error) error {
+// changeSnapshot removes the checksum at the end of a file, and appends a new one after the change if etcdutl checks it.
+func changeSnapshot(t task.Task, file string, change func() error) error {
 	info, err := os.Stat(file)
 	if err != nil {
 		return scratchError(err)
@@ -150,7 +160,7 @@ func changeSnapshot(file string, change func() error) error {
 	if err := os.Truncate(file, info.Size()-sha256.Size); err != nil {
 		return scratchError(err)
 	}
-	if err := change(); err != nil {
+	if err := change(); err != nil || usesStub(t, file) {
 		return err
 	}
 	if err := appendChecksum(file); err != nil {

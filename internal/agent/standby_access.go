@@ -139,7 +139,7 @@ func (s *standby) ensureOperatorAccess(file string) error {
 	case keepsPassword, login == "":
 		return nil
 	}
-	return changeSnapshot(file, func() error { return enableAuth(file, s.task, want.Root) })
+	return changeSnapshot(s.task, file, func() error { return enableAuth(file, s.task, want.Root) })
 }
 
 // describePrimary returns what the archive shows about the primary. It returns nil until checkAccess has succeeded once.

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,10 +61,13 @@ func (a *Agent) restoreAndCompare(ctx context.Context, t task.Task, dir, file st
 	if err != nil {
 		return err
 	}
-	if err := d.restore(ctx, file); err != nil {
-		return err
+	if err := d.restoreStub(ctx, file); err != nil {
+		a.Log.Info("etcdutl restores the whole database, because its stub failed", "cause", err.Error())
+		if err := cmp.Or(scratchError(os.RemoveAll(d.data)), d.restore(ctx, file)); err != nil {
+			return err
+		}
 	}
-	_ = os.Remove(file) // the restored data is a copy, and space may be scarce
+	_ = os.Remove(file) // the restored data may be a copy, and space may be scarce
 	stop, err := d.start(ctx)
 	if err != nil {
 		return err
@@ -110,10 +114,22 @@ func (d *temporaryMember) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// restore runs etcdutl, which checks and restores the snapshot. It also disables authentication in the restored data, because the agent
-// does not authenticate.
+// restoreStub is like restore, but does not copy the database.
+func (d *temporaryMember) restoreStub(ctx context.Context, file string) error {
+	stub := file + launcher.StubSuffix
+	if err := writeStub(ctx, file, stub, d.command("etcdutl").Path); err != nil {
+		return err
+	}
+	if err := d.restore(ctx, stub); err != nil {
+		return err
+	}
+	return replaceStub(file, d.database())
+}
+
+// restore runs etcdutl on a snapshot whose checksum the download has verified. It also disables authentication in the restored data,
+// because the agent does not authenticate.
 func (d *temporaryMember) restore(ctx context.Context, file string) error {
-	cmd := d.command("etcdutl", "snapshot", "restore", file, "--data-dir="+d.data, "--name="+temporaryName,
+	cmd := d.command("etcdutl", "snapshot", "restore", file, "--skip-hash-check", "--data-dir="+d.data, "--name="+temporaryName,
 		"--initial-cluster="+temporaryName+"="+d.peerURL, "--initial-cluster-token="+temporaryName, "--initial-advertise-peer-urls="+d.peerURL)
 	log, err := os.Create(d.log)
 	if err != nil {
@@ -180,8 +196,6 @@ var failureSigns = []struct {
 	{"disk quota exceeded", task.ScratchFull},
 	{"input/output error", task.Interrupted},
 	{"integrity check failed", task.SnapshotDamaged},
-	{"snapshot missing hash", task.SnapshotDamaged},
-	{"expected sha256", task.SnapshotDamaged},
 	{"invalid database", task.SnapshotDamaged},
 	{"checksum error", task.SnapshotDamaged},
 	{"version mismatch", task.SnapshotDamaged},

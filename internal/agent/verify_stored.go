@@ -138,7 +138,7 @@ func (a *Agent) download(ctx context.Context, t task.Task, object source, name s
 	}
 	got, err := a.readThrough(ctx, t, object, from, &copyWriter{to: file})
 	if closed := file.Close(); closed != nil && err == nil {
-		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot to the node's disk: %w", closed))
+		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot: %w", closed))
 	}
 	return got, err
 }
@@ -162,7 +162,7 @@ func (a *Agent) readThrough(ctx context.Context, t task.Task, object source, fro
 	case stream.err != nil:
 		return transfer{}, stream.err
 	case to.err != nil:
-		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot to the node's disk: %w", to.err))
+		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot: %w", to.err))
 	case errors.Is(err, encryption.ErrNoKey):
 		return got, fmt.Errorf("%s: %w", object.URI(), err)
 	case errors.Is(err, unpack.ErrTooLarge):

@@ -28,7 +28,8 @@ const DatabaseAheadFile = "database-ahead"
 // replayWAL lets etcd apply the whole WAL of the copied data directory, and returns the path of the resulting database. etcd runs as a
 // single-member cluster that listens only on loopback.
 func (s Snapshot) replayWAL(ctx context.Context, etcd string) (string, error) {
-	if _, err := os.Stat(filepath.Join(s.File, DatabaseAheadFile)); err == nil {
+	replayed := filepath.Join(s.File, DatabaseAheadFile)
+	if exists(replayed) {
 		return Volume{DataDir: s.File}.db(), nil
 	}
 	// No quota: the recovered cluster would inherit a NOSPACE alarm.
@@ -40,7 +41,11 @@ func (s Snapshot) replayWAL(ctx context.Context, etcd string) (string, error) {
 	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
 		return "", refuseStart(RestoreFailed, "etcd cannot read the copied data: %s", refusal.Message)
 	}
-	return Volume{DataDir: s.File}.db(), err
+	if err != nil {
+		return "", err
+	}
+	// A restore through a stub resets the applied index in this database, so a retry would apply the WAL twice.
+	return Volume{DataDir: s.File}.db(), os.WriteFile(replayed, nil, 0o600)
 }
 
 // onLoopback configures a standalone etcd that only prepares a data directory. Neither peers nor outside clients can reach it.

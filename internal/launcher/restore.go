@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -22,10 +19,23 @@ type Snapshot struct {
 	Bump int64  // amount by which the revision is raised; earlier revisions are then marked as compacted; 0 changes nothing
 	// MinRevision is the lowest revision that the restored data may have. The revision is raised to it if Bump is not enough.
 	MinRevision int64
+	// Agent is the program that restores File through a stub. If it does not exist, etcdutl restores the whole database.
+	Agent string
 }
 
 // restorePath returns the directory in which etcdutl creates the data, in the root of the volume.
 func (v Volume) restorePath() string { return filepath.Join(v.root(), "restore") }
+
+// fetchedPath returns the directory for a database that the agent fetches straight to the volume.
+func (v Volume) fetchedPath() string { return filepath.Join(v.root(), "fetched") }
+
+// DiscardUnfinishedRestore frees the space that an earlier attempt has taken, before the data is fetched again.
+func (v Volume) DiscardUnfinishedRestore() error {
+	if found, err := v.inspect(); err != nil || found.hasWAL || !found.neverStarted {
+		return err
+	}
+	return removeAll(v.fetchedPath(), v.restorePath(), v.snapDir())
+}
 
 // Restore creates the data for etcd's first start from a snapshot. It restores only if Admit has accepted the volume and etcd has never run
 // on it. The name and the URLs of the member come from command, etcd's command line.
@@ -66,41 +76,6 @@ func (l Launcher) makeData(ctx context.Context, s Snapshot, command []string) er
 	return l.Volume.removeLeftovers(s)
 }
 
-// unpack lets etcdutl create the data. etcdutl verifies the snapshot's checksum before it writes.
-func (v Volume) unpack(ctx context.Context, s Snapshot, command []string) error {
-	args, err := restoreArgs(s, command)
-	if err != nil {
-		return err
-	}
-	if s.isMemberCopy() {
-		if args[2], err = s.replayWAL(ctx, command[0]); err != nil {
-			return err
-		}
-		args = append(args, "--skip-hash-check") // only snapshots have a checksum
-	}
-	bump, err := s.bumpArgs(args[2])
-	if err != nil {
-		return err
-	}
-	args = append(args, bump...)
-	runtime.LockOSThread() // Pdeathsig refers to the thread that starts the process
-	defer runtime.UnlockOSThread()
-	tool := exec.CommandContext(ctx, restoreTool(command[0]), append(args, "--data-dir="+v.restorePath())...)
-	output := &outputTail{}
-	tool.Stdout = os.Stderr
-	tool.Stderr = io.MultiWriter(os.Stderr, output)
-	tool.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	defer FlushEarly(Volume{DataDir: v.restorePath()}.db())() // etcdutl copies and checks gigabytes before it flushes them
-	err = tool.Run()
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err != nil:
-		return refuseStart(RestoreFailed, "etcdutl cannot restore the snapshot (%v): %s", err, output.lastLine())
-	}
-	return v.checkUnpacked()
-}
-
 // FlushEarly periodically starts writeback of a growing file, until stop is called. If the file system does not support
 // sync_file_range, the final fsync just takes longer.
 func FlushEarly(path string) (stop func()) {
@@ -125,24 +100,6 @@ func FlushEarly(path string) (stop func()) {
 		}
 	}()
 	return func() { close(done) }
-}
-
-// restoreArgs returns etcdutl's arguments. It copies the member's identity from etcd's command line.
-func restoreArgs(s Snapshot, command []string) ([]string, error) {
-	args := []string{"snapshot", "restore", s.File}
-	for _, flag := range []string{"--name=", "--initial-cluster=", "--initial-cluster-token=", "--initial-advertise-peer-urls="} {
-		given := ""
-		for _, arg := range command {
-			if strings.HasPrefix(arg, flag) {
-				given = arg
-			}
-		}
-		if given == "" {
-			return nil, refuseStart(RestoreFailed, "the restore needs etcd's flag %s, which is missing", strings.TrimSuffix(flag, "="))
-		}
-		args = append(args, given)
-	}
-	return args, nil
 }
 
 // FloorSuffix is appended to Snapshot.File to name an optional file that raises MinRevision. In a point-in-time restore, the agent
@@ -236,8 +193,14 @@ const StandbyDirectory = "standby"
 // removeLeftovers removes etcdutl's output directory and the local copies of the data.
 func (v Volume) removeLeftovers(s Snapshot) error {
 	standby := filepath.Join(v.root(), StandbyDirectory)
-	if err := errors.Join(os.RemoveAll(v.restorePath()), os.RemoveAll(s.File), os.RemoveAll(standby)); err != nil {
-		return refuseUnreadable(err)
+	return removeAll(v.restorePath(), v.fetchedPath(), standby, s.File, s.File+StubSuffix, s.Agent)
+}
+
+func removeAll(paths ...string) error {
+	for _, path := range paths {
+		if err := os.RemoveAll(path); err != nil {
+			return refuseUnreadable(err)
+		}
 	}
 	return nil
 }
@@ -265,21 +228,4 @@ func syncTree(root string) error {
 		return fmt.Errorf("sync %s: %w", root, err)
 	}
 	return nil
-}
-
-// outputTail keeps the end of a program's output.
-type outputTail struct{ text []byte }
-
-const maxTailLength = 1024
-
-func (t *outputTail) Write(p []byte) (int, error) {
-	t.text = append(t.text, p...)
-	t.text = t.text[max(0, len(t.text)-maxTailLength):]
-	return len(p), nil
-}
-
-// lastLine returns the last line of the output.
-func (t *outputTail) lastLine() string {
-	lines := strings.Split(strings.TrimSpace(string(t.text)), "\n")
-	return strings.TrimPrefix(lines[len(lines)-1], "Error: ")
 }

@@ -305,3 +305,25 @@ func TestARestoreNeedsEtcdsFlags(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestOnlyAnUnfinishedRestoreIsDiscarded(t *testing.T) {
+	b := newRestoreTest(t, fakeRestore)
+	b.must(b.admit(GrantEmpty))
+	files := []string{b.Volume.db(), filepath.Join(b.Volume.fetchedPath(), "db"), filepath.Join(b.Volume.restorePath(), "db")}
+	for _, file := range files {
+		b.write(file, "an earlier attempt")
+	}
+	b.must(b.Volume.DiscardUnfinishedRestore())
+	if slices.ContainsFunc(files, exists) {
+		t.Errorf("the volume has %q", b.files())
+	}
+
+	b.must(b.restore())
+	b.write(b.Volume.neverStartedPath(), "the restore ended just after it had moved the WAL")
+	b.must(b.Volume.DiscardUnfinishedRestore())
+	b.must(os.RemoveAll(b.Volume.walDir())) // the database is all that is left
+	b.must(b.Volume.DiscardUnfinishedRestore())
+	if got := b.read(b.Volume.db()); got != "the data" {
+		t.Errorf("the database holds %q", got)
+	}
+}

@@ -62,7 +62,7 @@ func (s Successor) CheckData(ctx context.Context, l Launcher, from Snapshot, com
 	if from.isMemberCopy() {
 		database = Volume{DataDir: from.File}.db()
 	}
-	if info, err := os.Stat(database); err == nil {
+	if info, err := os.Stat(database); err == nil && !exists(l.Volume.fetchedPath()) {
 		if err := s.checkFreeSpace(l.Volume, info.Size()); err != nil {
 			return err
 		}

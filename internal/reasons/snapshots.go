@@ -51,8 +51,8 @@ var snapshots = []Reason{
 	{KeyMissing, "The stored data is encrypted, and no private key decrypts it.",
 		"Put the key into the Secret of [`encryptionSecretRef`](../operations/stores.md#encryption)."},
 	{SnapshotTooNew, "The snapshot comes from a newer minor version of etcd.", "Use an etcd of that minor or a newer one."},
-	{ScratchFull, "The node has no space for a copy of the database, or its disk fails.",
-		"Free space on the node, or repair its disk. A snapshot needs the size of the database, and a verification twice as much."},
+	{ScratchFull, "The node, or in a restore the member's volume, has no space for a copy of the database, or its disk fails.",
+		"Free space there, or repair the disk. A snapshot needs the size of the database, and a verification up to twice as much."},
 	{
 		DrillFailed, "The data of the restored snapshot differs from the data that was saved.",
 		"Do not rely on this snapshot. Take another one.",

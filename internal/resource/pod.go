@@ -294,7 +294,7 @@ func etcdArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
 		args = append(args, fmt.Sprintf("--watch-join=http://127.0.0.1:%d/metrics", MetricsPort))
 	}
 	if startsFromSnapshot(m, in) {
-		args = append(args, restoreArgs(m.Spec.Restore)...)
+		args = append(args, restoreArgs(m)...)
 	}
 	args = append(args, "--", etcdPath)
 	return append(args, withExtraArgs(etcdFlags(m, in.MayFormCluster && m.Spec.Bootstrap), m.Spec.ExtraArgs)...)

@@ -15,12 +15,25 @@ import (
 // FetchContainer is the init container that fetches the snapshot for the first member.
 const FetchContainer = "fetch-snapshot"
 
-const restoreArg = "--restore="
+const (
+	restoreArg       = "--restore="
+	restoreAgentPath = task.ScratchRoot + "/restore-agent"
+	fetchedDir       = DataRoot + "/fetched" // the launcher deletes it
+)
+
+// fetchesToVolume reports whether the database goes straight to the member's volume, where the restore need not copy it. A download must
+// not fill the memory or another member's volume, and the merge of an archive needs more space than its result.
+func fetchesToVolume(m *v1alpha2.EtcdMember) bool {
+	return !inMemory(m) && dataDir(m) == DataDir && m.Spec.Restore.Until == nil
+}
 
 // fetchedPath returns where the fetched data is: a snapshot, or a copy of a member's data directory.
-func fetchedPath(from *v1alpha2.MemberRestore) string {
-	if from.MemberData {
+func fetchedPath(m *v1alpha2.EtcdMember) string {
+	switch {
+	case m.Spec.Restore.MemberData:
 		return task.ScratchRoot + "/member"
+	case fetchesToVolume(m):
+		return fetchedDir + "/snapshot.db"
 	}
 	return task.ScratchRoot + "/snapshot.db"
 }
@@ -65,8 +78,9 @@ func NeedsRestore(m *v1alpha2.EtcdMember) bool {
 }
 
 // restoreArgs returns the arguments with which the launcher restores the fetched data.
-func restoreArgs(from *v1alpha2.MemberRestore) []string {
-	args := []string{restoreArg + fetchedPath(from), fmt.Sprintf("--revision-bump=%d", from.RevisionBump)}
+func restoreArgs(m *v1alpha2.EtcdMember) []string {
+	from := m.Spec.Restore
+	args := []string{restoreArg + fetchedPath(m), "--restore-agent=" + restoreAgentPath, fmt.Sprintf("--revision-bump=%d", from.RevisionBump)}
 	if from.MinRevision > 0 {
 		args = append(args, fmt.Sprintf("--min-revision=%d", from.MinRevision))
 	}
@@ -216,8 +230,11 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 	from := m.Spec.Restore
 	t := task.Task{
 		Snapshot: from.Snapshot, Location: from.Source, Upload: from.Upload, Exact: true, InitialAuth: m.Spec.InitialAuth,
-		EtcdVersion: m.Spec.Version, File: fetchedPath(from), DataDir: dataDir(m), MemberData: from.MemberData, Access: from.Access,
-		MaxBytes: task.MaxBytesFor(Quota(m.Spec.Options, UsableSize(m))),
+		EtcdVersion: m.Spec.Version, File: fetchedPath(m), DataDir: dataDir(m), MemberData: from.MemberData, Access: from.Access,
+		MaxBytes: task.MaxBytesFor(Quota(m.Spec.Options, UsableSize(m))), InstallTo: restoreAgentPath,
+	}
+	if from.MemberData && fetchesToVolume(m) {
+		t.SnapDir = fetchedDir
 	}
 	if from.Artifact != nil {
 		t.Expect = *from.Artifact

@@ -19,7 +19,7 @@ import (
 //
 //	install-launcher  also waits until the Pod that sends the data responds
 //	check-settings    checks the free space on the volume, and starts etcd without data
-//	fetch-snapshot    copies the data to the node's disk
+//	fetch-snapshot    copies the data
 //	check-data        restores it on the volume, and lets etcd open it
 //	etcd              waits until the Pod has the label of a member
 const (
@@ -145,7 +145,7 @@ func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) 
 		o.ReadinessProbe = nil
 		o.Args = slices.Concat([]string{
 			"--check=" + what, fmt.Sprintf("--expected-bytes=%d", in.Bytes), fmt.Sprintf("--reserve-bytes=%d", reserve),
-		}, restoreArgs(m.Spec.Restore), o.Args)
+		}, restoreArgs(m), o.Args)
 		return o
 	}
 	fetch.Resources = WithScratch(fetch.Resources, in.CopyBytes)

@@ -116,8 +116,12 @@ func (w *busyCluster) killInEachPhase() (stop func() []v1alpha2.RecoveryPhase) {
 // TestClusterRecoversFromOneOfThreeVolumes empties two of three volumes of a cluster with TLS and authentication, and recovers it from the
 // third. It kills the operator in each phase of the recovery.
 func TestClusterRecoversFromOneOfThreeVolumes(t *testing.T) {
-	c := newClusterWithAuth(t, autoTLS, authenticated, manyReplacements)
+	c := newClusterWithAuth(t, autoTLS, authenticated, manyReplacements, func(o *v1alpha2.EtcdCluster) {
+		o.Spec.Storage.Size.Set(1 << 30)
+	})
 	c.awaitReady(3)
+	c.awaitAuth("True")
+	c.writeMiBAs(account{"app", "app-first"}, "/app/large", 70)
 	w := &busyCluster{c, c.startLoad()}
 	names := w.memberNames()
 	w.breakVolumes(map[string]func(string) error{names[0]: bed.Wipe, names[1]: bed.Wipe})
@@ -132,6 +136,16 @@ func TestClusterRecoversFromOneOfThreeVolumes(t *testing.T) {
 	w.awaitAuth("True")
 	w.Expect(w.doAs(account{"app", "app-first"}, putKey("/app/a"))).To(gomega.Succeed())
 	w.expectSetAside("data-" + names[2])
+	w.expectRestoredThroughStub()
+}
+
+// expectRestoredThroughStub verifies that etcdutl has not restored the whole database.
+func (c *cluster) expectRestoredThroughStub() {
+	c.t.Helper()
+	logs, err := testbed.Kubectl(c.t, "logs", "--namespace="+c.namespace, "--all-containers", c.get().Status.InitialMembers[0])
+	c.Expect(err).NotTo(gomega.HaveOccurred())
+	c.Expect(logs).To(gomega.ContainSubstring(".stub"))
+	c.Expect(logs).NotTo(gomega.ContainSubstring("restores the whole database"))
 }
 
 // expectSetAside verifies that a PVC still exists, and has the label with which a recovery marks the volumes that it no longer uses.

@@ -158,9 +158,9 @@ func TestInterruptedRestoreIsRepeated(t *testing.T) {
 	c := &cluster{Gomega: gomega.NewWithT(t), t: t, ctx: t.Context(), namespace: old.namespace, name: "new"}
 	c.create(replicas(1), restoredFrom(v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: claim, SubPath: "now.db"}}))
 	c.watchInvariants()
-	c.awaitProgram("etcdutl")
+	c.awaitRestoreTool()
 	c.Expect(bed.Signal(c.pod(c.memberNames()[0]), "etcd-launcher", syscall.SIGKILL)).To(gomega.Succeed())
-	c.awaitProgram("etcdutl")
+	c.awaitRestoreTool()
 	c.deletePod(c.memberNames()[0], true)
 	c.awaitReady(1)
 	c.expectRestored(p)
@@ -168,8 +168,8 @@ func TestInterruptedRestoreIsRepeated(t *testing.T) {
 	c.expectRestored(p)
 }
 
-// awaitProgram waits until a program runs in the Pod of the first member.
-func (c *cluster) awaitProgram(program string) {
+// awaitRestoreTool waits until the launcher runs the agent or etcdutl in the Pod of the first member.
+func (c *cluster) awaitRestoreTool() {
 	c.t.Helper()
 	c.Eventually(func() bool {
 		var members v1alpha2.EtcdMemberList
@@ -180,9 +180,10 @@ func (c *cluster) awaitProgram(program string) {
 		if testbed.Get(c.ctx, client.ObjectKeyFromObject(&members.Items[0]), pod) != nil {
 			return false
 		}
-		pids, err := bed.Processes(pod, program)
-		return err == nil && len(pids) > 0
-	}).WithTimeout(waitLimit).WithPolling(5*time.Millisecond).Should(gomega.BeTrue(), program+" runs")
+		agents, _ := bed.Processes(pod, "restore-agent")
+		tools, _ := bed.Processes(pod, "etcdutl")
+		return len(agents)+len(tools) > 0
+	}).WithTimeout(waitLimit).WithPolling(5*time.Millisecond).Should(gomega.BeTrue(), "the restore runs")
 }
 
 // TestClusterWaitsForItsSnapshot creates a cluster before the EtcdSnapshot that it refers to. Its status reports what

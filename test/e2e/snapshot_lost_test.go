@@ -174,11 +174,16 @@ func TestKilledVerificationIsRetried(t *testing.T) {
 // writeMiB writes this many MiB of random data, as versions of one key.
 func (c *cluster) writeMiB(megabytes int) {
 	c.t.Helper()
+	c.writeMiBAs(anonymous, "a", megabytes)
+}
+
+func (c *cluster) writeMiBAs(user account, key string, megabytes int) {
+	c.t.Helper()
 	noise := make([]byte, 1<<20)
 	_, _ = rand.Read(noise)
-	c.Expect(c.doAs(anonymous, func(_ context.Context, etcd *clientv3.Client) error {
+	c.Expect(c.doAs(user, func(_ context.Context, etcd *clientv3.Client) error {
 		for range megabytes {
-			if _, err := etcd.Put(c.callContext(), "a", string(noise)); err != nil {
+			if _, err := etcd.Put(c.callContext(), key, string(noise)); err != nil {
 				return err
 			}
 		}

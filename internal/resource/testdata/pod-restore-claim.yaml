@@ -48,6 +48,7 @@ spec:
     - --await-host=db-m5gq6.db.prod.svc
     - --restart-request=/run/peer-addresses/restart-before
     - --restore=/scratch/snapshot.db
+    - --restore-agent=/scratch/restore-agent
     - --revision-bump=1000
     - --min-revision=50
     - --
@@ -188,7 +189,7 @@ spec:
     - /etcd-operator
     - snapshot
     - fetch
-    - --task={"snapshot":"now","location":{"pvc":{"claimName":"backups","subPath":"db/now.db.zst"}},"maxBytes":17179869184,"exact":true,"expect":{"uri":"s3://backups/db/now.db","sizeBytes":7,"checksum":"sha256:ab","etcdVersion":"3.5.35"},"etcdVersion":"3.5.35","file":"/scratch/snapshot.db","dataDir":"/var/lib/etcd/data"}
+    - --task={"snapshot":"now","location":{"pvc":{"claimName":"backups","subPath":"db/now.db.zst"}},"installTo":"/scratch/restore-agent","maxBytes":17179869184,"exact":true,"expect":{"uri":"s3://backups/db/now.db","sizeBytes":7,"checksum":"sha256:ab","etcdVersion":"3.5.35"},"etcdVersion":"3.5.35","file":"/scratch/snapshot.db","dataDir":"/var/lib/etcd/data"}
     command:
     - /etcd-launcher
     - start

@@ -207,7 +207,7 @@ spec:
     - /etcd-operator
     - snapshot
     - reach
-    - --task={"location":{"pvc":{"claimName":"data-db-a","subPath":"data"}},"memberData":true,"fromSender":true,"quota":4294967296,"maxBytes":17179869184,"exact":true,"etcdVersion":"3.5.35","file":"/scratch/member","dataDir":"/var/lib/etcd/data"}
+    - --task={"location":{"pvc":{"claimName":"data-db-a","subPath":"data"}},"memberData":true,"snapDir":"/var/lib/etcd/fetched","installTo":"/scratch/restore-agent","fromSender":true,"quota":4294967296,"maxBytes":17179869184,"exact":true,"etcdVersion":"3.5.35","file":"/scratch/member","dataDir":"/var/lib/etcd/data"}
     command:
     - /etcd-launcher
     - start
@@ -266,6 +266,7 @@ spec:
     - --expected-bytes=4294967296
     - --reserve-bytes=0
     - --restore=/scratch/member
+    - --restore-agent=/scratch/restore-agent
     - --revision-bump=0
     - --release=/run/recovery/member
     - --token=prod-db-5f0c5c5e-8f0b-4a6c-9d8e-3b7a1c2d4e5f-4
@@ -386,7 +387,7 @@ spec:
     - /etcd-operator
     - snapshot
     - fetch
-    - --task={"location":{"pvc":{"claimName":"data-db-a","subPath":"data"}},"memberData":true,"fromSender":true,"quota":4294967296,"maxBytes":17179869184,"exact":true,"etcdVersion":"3.5.35","file":"/scratch/member","dataDir":"/var/lib/etcd/data"}
+    - --task={"location":{"pvc":{"claimName":"data-db-a","subPath":"data"}},"memberData":true,"snapDir":"/var/lib/etcd/fetched","installTo":"/scratch/restore-agent","fromSender":true,"quota":4294967296,"maxBytes":17179869184,"exact":true,"etcdVersion":"3.5.35","file":"/scratch/member","dataDir":"/var/lib/etcd/data"}
     command:
     - /etcd-launcher
     - start
@@ -448,6 +449,7 @@ spec:
     - --expected-bytes=4294967296
     - --reserve-bytes=0
     - --restore=/scratch/member
+    - --restore-agent=/scratch/restore-agent
     - --revision-bump=0
     - --release=/run/recovery/member
     - --token=prod-db-5f0c5c5e-8f0b-4a6c-9d8e-3b7a1c2d4e5f-4

@@ -44,6 +44,10 @@ type Task struct {
 	Location v1alpha2.SnapshotLocation `json:"location"`
 	// MemberData means that Location is the data directory of a member on its volume. Fetch then copies the directory.
 	MemberData bool `json:"memberData,omitempty"`
+	// SnapDir is where Fetch puts the directory "snap" of MemberData, which has the database. If it is empty, all is below File.
+	SnapDir string `json:"snapDir,omitempty"`
+	// InstallTo is where Fetch leaves a copy of the agent, if the launcher should restore the database through a stub.
+	InstallTo string `json:"installTo,omitempty"`
 	// Until is the target of a point-in-time restore (Fetch). If it is set, Location is the prefix of an archive.
 	Until *Until `json:"until,omitempty"`
 	// Access says how Fetch changes authentication in the data. For AccessRoot, the password is in EnvEtcdPassword.
@@ -198,7 +202,7 @@ const (
 	ChecksumMissing Reason = "ChecksumMissing"
 	// SnapshotTooNew: the snapshot is from a newer minor version than the etcd that will use it.
 	SnapshotTooNew Reason = "SnapshotTooNew"
-	// ScratchFull: the node has no space for the copy, or its disk fails.
+	// ScratchFull: the node or the member's volume has no space for the copy, or its disk fails.
 	ScratchFull Reason = "ScratchFull"
 	// VerificationFailed: the data of the restored member differs from the saved data.
 	VerificationFailed Reason = "DrillFailed"
