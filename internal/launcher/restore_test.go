@@ -327,3 +327,15 @@ func TestOnlyAnUnfinishedRestoreIsDiscarded(t *testing.T) {
 		t.Errorf("the database holds %q", got)
 	}
 }
+
+// After a restart of the node, the restored data may leave no space for another WAL.
+func TestSettingsAreNotCheckedOnTheVolume(t *testing.T) {
+	b := newRestoreTest(t, "exit 1")
+	b.must(b.admit(GrantEmpty))
+	scratch := t.TempDir()
+	from := Snapshot{File: filepath.Join(b.Volume.fetchedPath(), "snapshot.db"), Agent: filepath.Join(scratch, "agent")}
+	_ = Successor{}.CheckSettings(t.Context(), b.Volume, from, []string{restoreTool(b.command[0])}) // it records its arguments
+	if got := b.read(b.calls); !strings.Contains(got, "--data-dir="+scratch) {
+		t.Errorf("etcd was started with %s", got)
+	}
+}
