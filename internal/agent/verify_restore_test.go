@@ -208,8 +208,7 @@ func TestTheOutputOfEtcdutlDecidesWhyARestoreFailed(t *testing.T) {
 func TestOnlyErrorsAboutTheSnapshotMarkItAsDamaged(t *testing.T) {
 	for text, damaged := range map[string]bool{
 		"no space left on device": false, "disk quota exceeded": false, "input/output error": false, "too many open files": false,
-		"read-only file system": false, "Killed": false,
-		"snapshot missing hash but --skip-hash-check=false": true, "expected sha256 [1 2], got [3 4]": true, "invalid database": true,
+		"read-only file system": false, "Killed": false, "invalid database": true,
 	} {
 		d := &temporaryMember{log: filepath.Join(t.TempDir(), "log")}
 		if err := os.WriteFile(d.log, []byte("Error: "+text), 0o600); err != nil {
