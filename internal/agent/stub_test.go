@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -183,4 +184,20 @@ func TestOnlyKnownVersionsOfEtcdutlGetAStub(t *testing.T) {
 		g.Expect(os.WriteFile(tool, []byte("#!/bin/sh\necho etcdutl version: "+version), 0o755)).To(gomega.Succeed())
 		g.Expect(writeStub(t.Context(), db, db+launcher.StubSuffix, tool) == nil).To(gomega.Equal(isKnown), version)
 	}
+}
+
+// bbolt checks the tree in a goroutine of its own, whose panic nobody can recover.
+func TestADamagedTreeFailsAVerificationWithoutACrash(t *testing.T) {
+	etcdtest.NeedReal(t)
+	g, w, m, dir := gomega.NewWithT(t), newTestAgent(t), startEtcd(t, "3.6.16"), t.TempDir()
+	w.agent.Roots.Programs = filepath.Dir(etcdtest.Program(t, "etcd-v3.6.16/etcd"))
+	m.put(t, 200, 1024)
+	data := orPanic(io.ReadAll(orPanic(m.client.SnapshotWithVersion(t.Context())).Snapshot))
+	for _, revision := range []byte{20, 60, 100} { // these rows get out of order
+		data = bytes.ReplaceAll(data, []byte{0, 0, 0, revision, '_'}, []byte{0, 0, 0, 1, '_'})
+	}
+	file := filepath.Join(dir, "snapshot.db")
+	g.Expect(os.WriteFile(file, data, 0o600)).To(gomega.Succeed())
+	g.Expect(database.Inspect(file)).To(gomega.HaveField("Revision", int64(201)))
+	g.Expect(w.agent.restoreAndCompare(t.Context(), task.Task{}, dir, file)).To(gomega.MatchError(gomega.ContainSubstring("etcdutl cannot")))
 }

@@ -123,7 +123,17 @@ func (d *temporaryMember) restoreStub(ctx context.Context, file string) error {
 	if err := d.restore(ctx, stub); err != nil {
 		return err
 	}
-	return replaceStub(file, d.database())
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	// In another process, because a damaged tree makes bbolt panic in a goroutine of its own.
+	cmd := exec.CommandContext(ctx, self, "snapshot", "replace-stub", file, d.database())
+	cmd.Env = []string{"GOTRACEBACK=none"}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("replace the stub: %w: %s", err, out)
+	}
+	return nil
 }
 
 // restore runs etcdutl on a snapshot whose checksum the download has verified. It also disables authentication in the restored data,
