@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -49,11 +50,11 @@ func (a *Agent) fetchForRestore(ctx context.Context, t task.Task) (task.Report, 
 		return task.Report{}, scratchError(err)
 	}
 	report, err := a.fetchAny(ctx, t)
-	db := t.File
-	if t.MemberData {
-		db = memberdata.DatabasePath(t.File)
+	databases := []string{t.File}
+	if t.MemberData { // the replay may replace db by a *.snap.db from the leader
+		databases, _ = filepath.Glob(filepath.Join(filepath.Dir(memberdata.DatabasePath(t.File)), "*db"))
 	}
-	if err != nil || !usesStub(t, db) {
+	if err != nil || !slices.ContainsFunc(databases, func(db string) bool { return usesStub(t, db) }) {
 		return report, err
 	}
 	return report, scratchError(launcher.Install(t.InstallTo))

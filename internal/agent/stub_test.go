@@ -201,3 +201,21 @@ func TestADamagedTreeFailsAVerificationWithoutACrash(t *testing.T) {
 	g.Expect(database.Inspect(file)).To(gomega.HaveField("Revision", int64(201)))
 	g.Expect(w.agent.restoreAndCompare(t.Context(), task.Task{}, dir, file)).To(gomega.MatchError(gomega.ContainSubstring("etcdutl cannot")))
 }
+
+func TestTheSizeOfAReceivedDatabaseDecidesOnTheStub(t *testing.T) {
+	etcdtest.NeedReal(t)
+	g, w, scratch := gomega.NewWithT(t), newTestAgent(t), t.TempDir()
+	dir, peer := filepath.Join(w.agent.Roots.Volume, "data"), "http://"+etcdtest.FreeAddress(t)
+	m := startMember(t, "3.6.16", dir, "--name=m", "--initial-advertise-peer-urls="+peer, "--initial-cluster=m="+peer,
+		"--listen-peer-urls="+peer)
+	m.awaitServing(t)
+	g.Expect(m.process.Process.Kill()).To(gomega.Succeed())
+	_ = m.process.Wait()
+	g.Expect(os.WriteFile(filepath.Join(dir, "member/snap/00000000000000ff.snap.db"), make([]byte, minStubBytes), 0o600)).To(gomega.Succeed())
+
+	what := task.Task{MemberData: true, File: filepath.Join(scratch, "member"), SnapDir: t.TempDir()}
+	what.InstallTo = filepath.Join(scratch, "agent")
+	what.Location.PVC = &v1alpha2.PVCLocation{SubPath: "data"}
+	orPanic(w.agent.fetchForRestore(t.Context(), what))
+	g.Expect(what.InstallTo).To(gomega.BeAnExistingFile())
+}
