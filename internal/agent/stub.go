@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -84,7 +81,6 @@ func writeStub(ctx context.Context, db, stub, etcdutl string) error {
 
 // replaceStub replaces the restored stub by the whole database. db stays for a retry, but may have etcdutl's changes too.
 func replaceStub(db, restored string) error {
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(math.MaxInt64)) // bbolt's check keeps a map of all pages
 	whole := restored + ".whole"
 	if err := linkOrCopy(db, whole); err != nil {
 		return err
@@ -97,19 +93,9 @@ func replaceStub(db, restored string) error {
 
 // linkOrCopy copies a file only if it is on another file system, or if that has no hard links.
 func linkOrCopy(from, to string) error {
-	if os.Link(from, to) == nil {
-		return nil
-	}
-	source, err := os.Open(from)
-	if err != nil {
+	from, err := filepath.EvalSymlinks(from) // Link would not follow it
+	if err != nil || os.Link(from, to) == nil {
 		return err
 	}
-	defer source.Close()
-	target, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	defer launcher.FlushEarly(to)()
-	_, err = io.Copy(target, source)
-	return errors.Join(err, target.Close())
+	return launcher.CopyFile(from, to, 0o600)
 }

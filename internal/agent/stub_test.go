@@ -3,6 +3,7 @@ package agent
 import (
 	"bytes"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -218,4 +219,12 @@ func TestTheSizeOfAReceivedDatabaseDecidesOnTheStub(t *testing.T) {
 	what.Location.PVC = &v1alpha2.PVCLocation{SubPath: "data"}
 	orPanic(w.agent.fetchForRestore(t.Context(), what))
 	g.Expect(what.InstallTo).To(gomega.BeAnExistingFile())
+}
+
+func TestARestoredDatabaseOutlastsTheFileBehindASymbolicLink(t *testing.T) {
+	g, dir := gomega.NewWithT(t), t.TempDir()
+	moved, link, restored := filepath.Join(dir, "moved"), filepath.Join(dir, "link"), filepath.Join(dir, "restored")
+	g.Expect(errors.Join(database.WriteEmpty(moved), database.WriteEmpty(restored), os.Symlink(moved, link))).To(gomega.Succeed())
+	g.Expect(errors.Join(replaceStub(link, restored), os.Remove(moved))).To(gomega.Succeed())
+	g.Expect(restored).To(gomega.BeARegularFile())
 }

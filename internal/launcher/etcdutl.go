@@ -2,6 +2,7 @@ package launcher
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -47,7 +48,22 @@ func (v Volume) unpack(ctx context.Context, s Snapshot, command []string) (err e
 			return refuseUnreadable(err)
 		}
 	}
+	if err := v.moveToNode(database, s.movedPath()); err != nil {
+		return refuseStart(RestoreFailed, "cannot move the fetched database to the node's disk: %v", err)
+	}
 	return tool.restore(ctx, database)
+}
+
+// moveToNode makes room for etcdutl's copy of a database that was fetched to the volume. A symbolic link stays in its place.
+func (v Volume) moveToNode(database, to string) error {
+	if _, err := os.Readlink(database); err == nil || !exists(v.fetchedPath()) {
+		return nil
+	}
+	link := database + temporarySuffix
+	if err := errors.Join(CopyFile(database, to, 0o600), os.RemoveAll(link), os.Symlink(to, link)); err != nil {
+		return err
+	}
+	return os.Rename(link, database)
 }
 
 // restoreStub restores the stub of a database, and lets the agent apply the result to the database itself. A retry reuses the stub,

@@ -18,23 +18,29 @@ func Install(to string) error {
 	if err != nil {
 		return fmt.Errorf("find the launcher's own executable: %w", err)
 	}
-	source, err := os.Open(self)
-	if err != nil {
-		return fmt.Errorf("open the launcher's own executable: %w", err)
-	}
-	defer func() { _ = source.Close() }()
-	target, err := os.OpenFile(to+temporarySuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o755)
-	if err != nil {
-		return fmt.Errorf("create %s: %w", to, err)
-	}
-	_, err = io.Copy(target, source)
-	if err = errors.Join(err, target.Close()); err == nil {
-		err = errors.Join(os.Rename(to+temporarySuffix, to), link(to))
-	}
-	if err != nil {
+	if err := errors.Join(CopyFile(self, to, 0o755), link(to)); err != nil {
 		return fmt.Errorf("install %s: %w", to, err)
 	}
 	return nil
+}
+
+// CopyFile copies a file. The copy gets its name when it is complete.
+func CopyFile(from, to string, mode fs.FileMode) error {
+	source, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }()
+	target, err := os.OpenFile(to+temporarySuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+	if err != nil {
+		return err
+	}
+	defer FlushEarly(target.Name())()
+	_, err = io.Copy(target, source)
+	if err := errors.Join(err, target.Close()); err != nil {
+		return err
+	}
+	return os.Rename(target.Name(), to)
 }
 
 // link creates the link bin/etcdctl beside the program.

@@ -1,6 +1,7 @@
 package launcher
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,11 @@ type Snapshot struct {
 	// Agent is the program that restores File through a stub. If it does not exist, etcdutl restores the whole database.
 	Agent string
 }
+
+// scratchDir returns a directory on the node's disk. With an agent, File may be on the volume.
+func (s Snapshot) scratchDir() string { return filepath.Dir(cmp.Or(s.Agent, s.File)) }
+
+func (s Snapshot) movedPath() string { return filepath.Join(s.scratchDir(), "moved.db") }
 
 // restorePath returns the directory in which etcdutl creates the data, in the root of the volume.
 func (v Volume) restorePath() string { return filepath.Join(v.root(), "restore") }
@@ -193,7 +199,7 @@ const StandbyDirectory = "standby"
 // removeLeftovers removes etcdutl's output directory and the local copies of the data.
 func (v Volume) removeLeftovers(s Snapshot) error {
 	standby := filepath.Join(v.root(), StandbyDirectory)
-	return removeAll(v.restorePath(), v.fetchedPath(), standby, s.File, s.File+StubSuffix, s.Agent)
+	return removeAll(v.restorePath(), v.fetchedPath(), standby, s.File, s.File+StubSuffix, s.movedPath(), s.Agent)
 }
 
 func removeAll(paths ...string) error {

@@ -339,3 +339,17 @@ func TestSettingsAreNotCheckedOnTheVolume(t *testing.T) {
 		t.Errorf("etcd was started with %s", got)
 	}
 }
+
+func TestAFullRestoreKeepsOneCopyOnTheVolume(t *testing.T) {
+	b := newRestoreTest(t, "test -L $3\nif mkdir $0.failed; then exit 1; fi"+fakeRestore)
+	b.snapshot = Snapshot{File: filepath.Join(b.Volume.fetchedPath(), "snapshot.db"), Agent: filepath.Join(t.TempDir(), "missing")}
+	b.write(b.snapshot.File, "the data")
+	if b.startPod(GrantEmpty) == nil {
+		t.Fatal("the first attempt has not failed")
+	}
+	b.must(b.restore())
+	b.wantRestored()
+	if exists(b.snapshot.movedPath()) {
+		t.Error("the copy on the node is left over")
+	}
+}

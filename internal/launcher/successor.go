@@ -1,7 +1,6 @@
 package launcher
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -51,7 +50,7 @@ func (s Successor) CheckSettings(ctx context.Context, v Volume, from Snapshot, c
 	if err := s.checkFreeSpace(v, s.Expected); err != nil {
 		return err
 	}
-	empty := filepath.Join(filepath.Dir(cmp.Or(from.Agent, from.File)), "empty") // on the node's disk: File may be on the volume
+	empty := filepath.Join(from.scratchDir(), "empty")
 	err := startStandalone(ctx, append(slices.Clone(command), "--data-dir="+empty, "--initial-cluster-state=new", "--unsafe-no-fsync"),
 		StartupCheck{Timeout: settingsTimeout})
 	return errors.Join(err, os.RemoveAll(empty))
