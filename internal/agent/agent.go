@@ -113,7 +113,7 @@ func (a *Agent) fetchAny(ctx context.Context, t task.Task) (report task.Report, 
 	case t.Upload != "":
 		err = a.receive(ctx, t)
 	case t.MemberData:
-		err = a.copyMember(ctx, t)
+		report.Member, err = a.copyMember(ctx, t)
 	case t.FromSender:
 		report.Message, err = a.fetch(ctx, t, sender{a, task.URI(t.Location)})
 	case t.Location == v1alpha2.SnapshotLocation{} && len(t.Endpoints) > 0:

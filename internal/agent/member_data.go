@@ -31,7 +31,11 @@ func (a *Agent) inspectMember(t task.Task) (*task.MemberData, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := memberdata.Inspect(dir)
+	inspect := memberdata.Inspect
+	if t.SkipScan {
+		inspect = memberdata.InspectLog
+	}
+	found, err := inspect(dir)
 	if err != nil {
 		return nil, memberDataError(err)
 	}
@@ -56,28 +60,28 @@ func memberDataError(err error) error {
 	return scratchError(err)
 }
 
-// copyMember copies the data directory of a member that has stopped, unless etcd has data already. The copy gets its final name only when
-// it is complete.
-func (a *Agent) copyMember(ctx context.Context, t task.Task) error {
+// copyMember copies the data directory of a member, unless etcd has data already. The copy gets its final name only when it is complete.
+func (a *Agent) copyMember(ctx context.Context, t task.Task) (*task.MemberData, error) {
 	if hasData(t.DataDir) {
 		a.Log.Info("the member's data directory is not copied, because etcd has data already", "dataDir", t.DataDir)
-		return nil
+		return nil, nil
 	}
 	temporary := t.File + ".tmp"
 	if err := errors.Join(os.RemoveAll(temporary), os.RemoveAll(t.File), linkSnapDir(t, temporary)); err != nil {
-		return scratchError(fmt.Errorf("prepare the scratch directory: %w", err))
+		return nil, scratchError(fmt.Errorf("prepare the scratch directory: %w", err))
 	}
-	if err := a.copyData(ctx, t, temporary); err != nil {
-		return memberDataError(err)
+	copied, err := a.copyData(ctx, t, temporary)
+	if err != nil {
+		return nil, memberDataError(err)
 	}
 	if err := a.setAccess(t, memberdata.DatabasePath(temporary)); err != nil {
-		return err
+		return nil, err
 	}
 	if err := os.Rename(temporary, t.File); err != nil {
-		return scratchError(fmt.Errorf("rename the copy of the member's data directory: %w", err))
+		return nil, scratchError(fmt.Errorf("rename the copy of the member's data directory: %w", err))
 	}
 	a.Log.Info("copied the member's data directory", "to", t.File)
-	return nil
+	return copied, nil
 }
 
 // linkSnapDir lets the database of a copy go straight to the member's volume. The WAL stays on the node: the volume may be too small.
@@ -90,20 +94,21 @@ func linkSnapDir(t task.Task, dir string) error {
 		os.Symlink(t.SnapDir, link))
 }
 
-func (a *Agent) copyData(ctx context.Context, t task.Task, to string) error {
+func (a *Agent) copyData(ctx context.Context, t task.Task, to string) (*task.MemberData, error) {
 	if !t.FromSender { // members created by older operator versions mount the source volume directly
 		from, err := a.memberDir(t)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		return memberdata.Copy(ctx, from, to)
+		return nil, memberdata.Copy(ctx, from, to)
 	}
 	data, err := sender{agent: a}.Read(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer data.Close()
-	return memberdata.Unpack(data, to)
+	copied, err := memberdata.Unpack(data, to)
+	return &copied, err
 }
 
 // sharedDirectory matches the data directory of a member that has its own subdirectory on a volume.

@@ -31,9 +31,10 @@ type member struct {
 	name, client, peer string
 	disk               string // has the data, and the marker file in which the launcher records whose data it is
 	started            bool
-	restore            string // copy of the data of another member, for the first start
-	firstData          string // file with authentication on, for the first start
-	metrics            string // address for metrics; empty if there is none
+	restore            string   // copy of the data of another member, for the first start
+	firstData          string   // file with authentication on, for the first start
+	metrics            string   // address for metrics; empty if there is none
+	flags              []string // more flags for etcd
 	command            *exec.Cmd
 	ended              chan struct{}
 	joins              bool // it is no initial member
@@ -110,7 +111,7 @@ func (c *cluster) commandOf(m *member) []string {
 // start starts a member as its Pod would.
 func (c *cluster) start(m *member) {
 	c.t.Helper()
-	argv := c.commandOf(m)
+	argv := append(c.commandOf(m), m.flags...)
 	m.started, m.command, m.ended = true, exec.Command(argv[0], argv[1:]...), make(chan struct{})
 	var output strings.Builder
 	m.command.Stderr = &output

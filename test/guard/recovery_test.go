@@ -77,6 +77,34 @@ func TestRecoveryFromOneOfTwoDisksLosesNothing(t *testing.T) {
 	})
 }
 
+// The survivor keeps running. It commits its database once an hour, so only its WAL has the last acknowledged writes.
+func TestCopyOfARunningSurvivorHasTheWritesOfItsWAL(t *testing.T) {
+	withEachEtcd(t, []string{"a", "b"}, func(c *cluster, j *traffic.Journal) {
+		m := c.members[0]
+		data, dir := filepath.Join(m.disk, "data"), filepath.Join(c.t.TempDir(), "copy")
+		m.kill()
+		m.flags = []string{"--backend-batch-interval=1h"}
+		c.start(m)
+		c.write(j, "after", 20, m)
+		c.members[1].kill()
+		copied, err := memberdata.Unpack(memberdata.Pack(data), dir)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		if db, err := database.InspectHeader(memberdata.DatabasePath(dir)); err != nil || db.Revision >= copied.Revision {
+			c.t.Fatalf("the database has revision %d of %d, so the test proves nothing: %v", db.Revision, copied.Revision, err)
+		}
+		_ = m.command.Process.Signal(os.Interrupt)
+		<-m.ended
+		if stopped, err := memberdata.InspectLog(data); stopped.Term != copied.Term || stopped.Index != copied.Index {
+			c.t.Errorf("the copy ends at %+v, and the stopped member at %+v: %v", copied, stopped, err)
+		}
+		if err := j.Check(j.Acked(), c.read(c.restoreFrom(dir), patience)); err != nil {
+			c.t.Error(err)
+		}
+	})
+}
+
 // etcd applies entries while it saves them, so after a crash its database can be ahead of its log. It forms no cluster from such data.
 func TestRecoveryFromADatabaseThatIsAheadOfItsLog(t *testing.T) {
 	withEachEtcd(t, []string{"a"}, func(c *cluster, j *traffic.Journal) {

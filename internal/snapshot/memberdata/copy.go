@@ -2,6 +2,8 @@ package memberdata
 
 import (
 	"archive/tar"
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // Copy copies a data directory, like Pack and Unpack.
@@ -23,13 +26,14 @@ func Copy(ctx context.Context, from, to string) error {
 	data := Pack(from)
 	defer data.Close()
 	defer context.AfterFunc(ctx, func() { _ = data.Close() })()
-	return errors.Join(Unpack(data, to), context.Cause(ctx))
+	_, err := Unpack(data, to)
+	return errors.Join(err, context.Cause(ctx))
 }
 
 // neededFiles are the suffixes of the files that etcd needs. All other files are leftovers of interrupted operations.
 var neededFiles = []string{".wal", ".snap", "db"}
 
-// Pack returns the files of a data directory as a tar archive.
+// Pack returns the files of a data directory as a tar archive. The member may run, but the stream fails if it commits to its database.
 func Pack(dir string) io.ReadCloser {
 	from, to := io.Pipe()
 	go func() {
@@ -66,6 +70,10 @@ func packFile(archive *tar.Writer, dir, name string) error {
 		return err
 	}
 	defer file.Close()
+	before, err := readMetaPages(file)
+	if err != nil {
+		return err
+	}
 	info, err := file.Stat()
 	if err != nil {
 		return err
@@ -73,13 +81,25 @@ func packFile(archive *tar.Writer, dir, name string) error {
 	if err := archive.WriteHeader(&tar.Header{Name: name, Size: info.Size()}); err != nil {
 		return err
 	}
-	_, err = io.Copy(archive, file)
-	return err
+	if _, err := io.CopyN(archive, file, info.Size()); err != nil {
+		return err
+	}
+	if after, err := readMetaPages(file); err != nil || !bytes.Equal(before, after) {
+		return cmp.Or(err, fmt.Errorf("%s has changed during the copy", name))
+	}
+	return nil
+}
+
+// readMetaPages returns the beginning of a file. In a database, each commit writes its transaction ID to one of the first two pages. Until
+// then, bbolt overwrites no page that is in use.
+func readMetaPages(file *os.File) ([]byte, error) {
+	const largestPage = 64 << 10
+	return io.ReadAll(io.NewSectionReader(file, 0, 2*largestPage))
 }
 
 // Unpack creates a data directory from the result of Pack. It marks the whole WAL as committed, so that a cluster that bootstraps
-// from the copy drops no acknowledged write.
-func Unpack(data io.Reader, dir string) error {
+// from the copy drops no acknowledged write. It returns the result that Inspect has for the original.
+func Unpack(data io.Reader, dir string) (task.MemberData, error) {
 	archive := tar.NewReader(data)
 	for {
 		header, err := archive.Next()
@@ -90,22 +110,23 @@ func Unpack(data io.Reader, dir string) error {
 			err = unpackFile(archive, dir, header.Name)
 		}
 		if err != nil {
-			return fmt.Errorf("copy the member's data directory: %w", err)
+			return task.MemberData{}, fmt.Errorf("copy the member's data directory: %w", err)
 		}
 	}
 }
 
 // prepareReplay commits the whole WAL. If the database already has every WAL entry, it leaves a marker for the launcher instead.
-func prepareReplay(dir string) error {
+func prepareReplay(dir string) (task.MemberData, error) {
 	end, err := readWAL(dir)
 	if err != nil {
-		return err
+		return task.MemberData{}, err
 	}
 	facts, err := database.InspectHeader(DatabasePath(dir))
+	found := describe(dir, end, facts)
 	if err == nil && facts.AppliedIndex >= end.index { // a damaged database is left for etcd to report
-		return os.WriteFile(filepath.Join(dir, launcher.DatabaseAheadFile), nil, 0o600)
+		return found, os.WriteFile(filepath.Join(dir, launcher.DatabaseAheadFile), nil, 0o600)
 	}
-	return commitWholeWAL(dir, end)
+	return found, commitWholeWAL(dir, end)
 }
 
 func unpackFile(content io.Reader, dir, name string) error {

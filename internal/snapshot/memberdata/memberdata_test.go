@@ -1,8 +1,10 @@
 package memberdata
 
 import (
+	"archive/tar"
 	"encoding/binary"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -239,6 +241,32 @@ func TestOnlyADatabaseThatLacksEntriesNeedsItsLog(t *testing.T) {
 		}
 		if _, err := os.Stat(filepath.Join(to, launcher.DatabaseAheadFile)); (err != nil) != needsLog {
 			t.Errorf("with %d of 5 entries applied: looking for the mark: %v", applied, err)
+		}
+	}
+}
+
+func TestPackFailsIfTheDatabaseCommitsMeanwhile(t *testing.T) {
+	dir := writeLog(t, 2, 2)
+	db, err := bbolt.Open(DatabasePath(dir), 0o600, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	for _, commits := range []bool{false, true} {
+		data := Pack(dir)
+		archive := tar.NewReader(data)
+		for header := (&tar.Header{}); filepath.Base(header.Name) != "db"; {
+			if header, err = archive.Next(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if commits {
+			if err := db.Update(func(*bbolt.Tx) error { return nil }); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if _, err := io.Copy(io.Discard, data); (err != nil) != commits {
+			t.Errorf("with commit %t, the stream ends with %v", commits, err)
 		}
 	}
 }

@@ -44,6 +44,8 @@ type Task struct {
 	Location v1alpha2.SnapshotLocation `json:"location"`
 	// MemberData means that Location is the data directory of a member on its volume. Fetch then copies the directory.
 	MemberData bool `json:"memberData,omitempty"`
+	// SkipScan lets Inspect read only the WAL and the header of the database.
+	SkipScan bool `json:"skipScan,omitempty"`
 	// SnapDir is where Fetch puts the directory "snap" of MemberData, which has the database. If it is empty, all is below File.
 	SnapDir string `json:"snapDir,omitempty"`
 	// InstallTo is where Fetch leaves a copy of the agent, if the launcher should restore the database through a stub.
@@ -227,7 +229,7 @@ type Report struct {
 	Reason    Reason                     `json:"reason,omitempty"`
 	Message   string                     `json:"message,omitempty"` // after a Fetch that has succeeded, it names any unencrypted objects
 	Artifact  *v1alpha2.SnapshotArtifact `json:"artifact,omitempty"`
-	Member    *MemberData                `json:"member,omitempty"`  // set if and only if data was inspected
+	Member    *MemberData                `json:"member,omitempty"`  // the data directory that was inspected, or fetched from a sender
 	Point     *v1alpha2.ArchivePoint     `json:"point,omitempty"`   // the point or snapshot that was fetched, if its cluster is known
 	Proof     *ArchiveProof              `json:"proof,omitempty"`   // set by a Verify with ArchiveSettings
 	StoredAt  time.Time                  `json:"storedAt,omitzero"` // when an adopted snapshot was stored
