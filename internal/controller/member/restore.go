@@ -120,6 +120,6 @@ var fetchHints = map[task.Reason]string{
 	task.KeyMissing:       "; add the key to keys.txt in the Secret of encryptionSecretRef, or create the cluster again if it names none",
 	task.ChecksumMissing:  "; add the checksum as docs/operations/backup.md describes, and the fetch is retried",
 	task.SnapshotTooNew:   "; set spec.version to the minor version of the snapshot or a newer one",
-	task.ScratchFull:      "; for a path below " + resource.DataRoot + ", raise storage.size; otherwise free space on the node",
+	task.ScratchFull:      "; raise storage.size if the path begins with " + resource.DataRoot + ", or else free space on the node",
 	task.PointUnavailable: "; no data was written; for another restore target, create the cluster again",
 }
