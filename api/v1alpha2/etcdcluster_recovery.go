@@ -96,6 +96,41 @@ type QuorumLossStatus struct {
 	// Others are the other copies, and the newest snapshots. The field problem marks those that cannot be used.
 	// +optional
 	Others []RecoveryData `json:"others,omitempty"`
+	// Preparation is the progress of restoring the data in advance. It is present after a permanent loss, until a recovery is requested.
+	// +optional
+	Preparation *RecoveryPreparation `json:"preparation,omitempty"`
+}
+
+// PreparationState is the progress of a preparation.
+//
+// +kubebuilder:validation:Enum=Waiting;Running;Complete;Failed
+type PreparationState string
+
+const (
+	// PreparationWaiting: the operator does not restore the data now.
+	PreparationWaiting PreparationState = "Waiting"
+	// PreparationRunning: a new Pod restores the data.
+	PreparationRunning PreparationState = "Running"
+	// PreparationComplete: etcd has opened the restored data.
+	PreparationComplete PreparationState = "Complete"
+	// PreparationFailed: the operator tries again when a recovery is requested.
+	PreparationFailed PreparationState = "Failed"
+)
+
+// RecoveryPreparation is the part of a recovery that needs no request: a Pod that serves no clients restores the data on a new volume.
+// A recovery can be requested in every state.
+type RecoveryPreparation struct {
+	// State is Waiting, Running, Complete or Failed.
+	State PreparationState `json:"state"`
+	// Message describes the state.
+	// +optional
+	Message string `json:"message,omitempty"`
+	// Successor is the first new member. A request moves it to status.recovery.
+	// +optional
+	Successor *RecoverySuccessor `json:"successor,omitempty"`
+	// ProvenSettings is true if that member uses the last known good configuration, status.template, instead of the spec.
+	// +optional
+	ProvenSettings bool `json:"provenSettings,omitempty"`
 }
 
 // RemainingState is the state of a voter after quorum loss.
@@ -245,6 +280,9 @@ type RecoverySuccessor struct {
 	Ordinal int64 `json:"ordinal"`
 	// Since is when the operator chose the member.
 	Since metav1.Time `json:"since"`
+	// Speculative is true if the member copies the data before the previous members stop. It is replaced if the copy fails or is outdated.
+	// +optional
+	Speculative bool `json:"speculative,omitempty"`
 	// Beside is the PVC that the member shares with the previous data. It is unset if the member has its own PVC.
 	// +optional
 	Beside string `json:"beside,omitempty"`

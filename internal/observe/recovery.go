@@ -100,13 +100,15 @@ func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 			r.Unpausable = append(r.Unpausable, m.Object.Name)
 		}
 	}
+	r.Successor = ro.buildSuccessor(now)
 	active := resource.ActiveRecovery(ro.cluster)
 	if active == nil {
+		recorded := resource.PreparationOf(&ro.cluster.Status)
+		r.Preparation = plan.Preparation{State: plan.PreparationState(recorded.State), Message: recorded.Message}
 		return r
 	}
 	r.Confirmation = ro.buildConfirmation(active, now)
 	r.HadQuorum = active.LostSince == nil // the cluster still had a quorum
-	r.Successor = ro.buildSuccessor(now)
 	r.SafetySnapshot = ro.buildSafetySnapshot()
 	hasMember := func(name string) bool { return findMember(ro.membersAndSpares, name) != nil }
 	r.StrayPods = slices.DeleteFunc(slices.Sorted(slices.Values(ro.memberPods)), hasMember)

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,7 +13,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -29,7 +26,7 @@ type RecoverySource struct {
 	LogBytes int64                   // size of its WAL
 	Address  task.Sender             // of the Pod that sends it
 
-	inspectionPod *corev1.Pod
+	inspectionPod, senderPod *corev1.Pod
 }
 
 // FindRecoverySource returns the data source with this name. It panics if there is none.
@@ -296,68 +293,4 @@ func (ro *RecoveryObserver) addSnapshot(o *v1alpha2.EtcdSnapshot) {
 	if why := SnapshotObstacle(ro.cluster, o); why != "" {
 		source.reject(why)
 	}
-}
-
-// findInspectionPod adds the progress of the Pod that inspects a volume and sends its data to the successor.
-func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
-	if source.Restore == nil || source.Restore.Source.PVC == nil {
-		return
-	}
-	source.Sender = plan.NoSender
-	pod := ro.findPod(resource.InspectionPodName(ro.cluster, source.Name, source.InUse))
-	if pod == nil {
-		return
-	}
-	source.inspectionPod = pod
-	source.Sender = plan.SenderStarting
-	if why := podDelay(pod, resource.LastInspectionContainer(pod)); why != "" {
-		source.Why = ": " + why
-	}
-	if source.Kind == plan.OnVolume {
-		source.setInspection(pod)
-	}
-	if kube.ResultOf(pod, resource.SenderContainer).State != kube.Running || pod.Status.PodIP == "" || pod.DeletionTimestamp != nil {
-		return
-	}
-	source.Sender = plan.SenderReady
-	source.Address = task.Sender{
-		Name: pod.Name, Address: net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resource.PeerPort)), Source: source.Name, InUse: source.InUse,
-	}
-	if to := ro.SuccessorPod(); to != nil && resource.SenderOf(to) == source.Address {
-		source.Sender = plan.SenderKnown
-	}
-}
-
-func (s *RecoverySource) setInspection(pod *corev1.Pod) {
-	switch report, ok := inspectionOf(pod); {
-	case !ok:
-		s.State = plan.Reading
-	case report.Member == nil:
-		s.reject(OneLine(fmt.Sprintf("%s: %s", report.Reason, report.Message)))
-	default:
-		m := report.Member
-		s.State = plan.Read
-		s.ClusterID = m.ClusterID
-		s.Term = m.Term
-		s.Index = m.Index
-		s.Revision = max(s.Revision, m.Revision)
-		s.Bytes = max(s.Bytes, m.Bytes)
-		s.LogBytes = m.LogBytes
-	}
-}
-
-// inspectionOf returns the report of an inspection Pod, and false if there is none yet.
-func inspectionOf(pod *corev1.Pod) (task.Report, bool) {
-	agent := kube.ResultOf(pod, resource.AgentContainer)
-	report := task.ParseReport(agent.Exit.Message)
-	return report, agent.State == kube.Ended && report.Reason != task.Interrupted
-}
-
-// podDelay returns what keeps a container from starting, or an empty string.
-func podDelay(pod *corev1.Pod, container string) string {
-	why := cmp.Or(OneLine(kube.Unscheduled(pod)), waitingReason(kube.ResultOf(pod, container)))
-	if why == "" && pod.Spec.NodeName != "" && pod.Status.PodIP == "" {
-		return "the Pod " + pod.Name + " waits for its volumes or its network on the node " + pod.Spec.NodeName
-	}
-	return why
 }

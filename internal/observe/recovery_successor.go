@@ -38,7 +38,7 @@ func (ro *RecoveryObserver) SuccessorPod() *corev1.Pod {
 
 // SuccessorPVC returns the volume of the recorded successor, or nil.
 func (ro *RecoveryObserver) SuccessorPVC() *corev1.PersistentVolumeClaim {
-	if beside := ro.cluster.Status.Recovery.Successor.Beside; beside != "" {
+	if beside := resource.SuccessorOf(ro.cluster).Beside; beside != "" {
 		return findNamed(ro.pvcs, beside)
 	}
 	return findNamed(ro.successorPVCs, resource.PVCName(resource.SuccessorName(ro.cluster)))
@@ -46,7 +46,7 @@ func (ro *RecoveryObserver) SuccessorPVC() *corev1.PersistentVolumeClaim {
 
 // SuccessorMember returns the EtcdMember that the recorded successor would get now.
 func (ro *RecoveryObserver) SuccessorMember() *v1alpha2.EtcdMember {
-	return resource.SuccessorMember(ro.cluster, findNamed(ro.pvcs, ro.cluster.Status.Recovery.Successor.Beside))
+	return resource.SuccessorMember(ro.cluster, findNamed(ro.pvcs, resource.SuccessorOf(ro.cluster).Beside))
 }
 
 // RestoredAccess returns how a recovery must change authentication in the restored data, so that the operator has access afterwards. root
@@ -92,14 +92,15 @@ func (o *Observer) isNodeDown(ctx context.Context, name string) bool {
 }
 
 func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
-	record := ro.cluster.Status.Recovery.Successor
+	record := resource.SuccessorOf(ro.cluster)
 	if record == nil {
 		return plan.Successor{}
 	}
 	m := ro.SuccessorMember()
 	pod := ro.SuccessorPod()
 	n := plan.Successor{State: plan.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), SharedVolume: record.Beside}
-	n.UsesLastGoodSettings = ro.cluster.Status.Recovery.ProvenSettings
+	n.UsesLastGoodSettings = resource.SuccessorUsesLastGood(ro.cluster)
+	n.Speculative = record.Speculative
 	n.HasAlternative = ro.hasUntestedSettings()
 	inMemory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if !inMemory {
@@ -111,7 +112,8 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 		n.Problem = "the new member " + n.Name + " has lost its " + lost
 	case pod != nil:
 		n.Source, n.Outdated = ro.compareSuccessorPod(pod, m)
-		n.Outdated = n.Outdated || ro.hasOutdatedImage(pod, m)
+		n.Outdated = n.Outdated || ro.hasOutdatedImage(pod, m) || (n.Speculative && ro.hasOutdatedSnapshot(pod))
+		n.Copy = fetchedCopy(pod)
 		n.State = plan.SuccessorHasPod
 		if record.Grant != nil {
 			setProgress(&n, pod)
@@ -174,11 +176,32 @@ func (ro *RecoveryObserver) compareSuccessorPod(pod *corev1.Pod, wanted *v1alpha
 	given := &v1alpha2.EtcdMember{Spec: p.Member}
 	access, root := ro.RestoredAccess(given.Spec.Restore)
 	// Once the members have stopped, a running successor is kept even if the spec has changed. A normal rollout follows later.
-	keepsTemplate := isRunning(pod) && ro.cluster.Status.Recovery.Phase != v1alpha2.RecoveryChecking
+	keepsTemplate := isRunning(pod) && (resource.IsStoppingMembers(ro.cluster) || resource.IsRebootstrapping(ro.cluster))
 	hasOtherAccess := access != given.Spec.Restore.Access || root != p.Root
 	hasOtherTLS := !equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS)
 	needsOtherTemplate := !keepsTemplate && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
 	return p.Source, hasOtherAccess || !p.Describes(wanted) || hasOtherTLS || needsOtherTemplate
+}
+
+// hasOutdatedSnapshot reports whether the successor would get other data from its EtcdSnapshot now. It may have waited for days.
+func (ro *RecoveryObserver) hasOutdatedSnapshot(pod *corev1.Pod) bool {
+	p, ok := resource.SuccessorPlanOf(pod)
+	return ok && slices.ContainsFunc(ro.Sources, func(s *RecoverySource) bool {
+		if s.Name != p.Source || s.Restore == nil {
+			return false
+		}
+		return !equality.Semantic.DeepEqual(s.Restore.Artifact, p.Member.Restore.Artifact) ||
+			!slices.Equal(p.RemovedUsers, resource.RemovedUsers(ro.cluster))
+	})
+}
+
+// fetchedCopy returns where the WAL in the successor's copy ended. That is unknown after a restart of its node.
+func fetchedCopy(pod *corev1.Pod) plan.DataSource {
+	m := task.ParseReport(kube.ResultOf(pod, resource.FetchContainer).Exit.Message).Member
+	if m == nil {
+		return plan.DataSource{}
+	}
+	return plan.DataSource{Kind: plan.OnVolume, ClusterID: m.ClusterID, Term: m.Term, Index: m.Index, Revision: m.Revision}
 }
 
 // setProgress sets the state of a successor from the container statuses of its Pod.
@@ -194,7 +217,7 @@ func setProgress(n *plan.Successor, pod *corev1.Pod) {
 		n.State = plan.SuccessorVerified
 	case kube.ResultOf(pod, resource.FetchContainer).Succeeded():
 		n.State = plan.SuccessorRestoring
-	case kube.ResultOf(pod, resource.SettingsContainer).Succeeded():
+	case kube.ResultOf(pod, resource.SettingsContainer).Succeeded(), kube.ResultOf(pod, resource.FetchContainer).State == kube.Running:
 		n.State = plan.SuccessorFetching
 	default:
 		n.State = plan.SuccessorStarting

@@ -125,15 +125,18 @@ func isBrokenInspectionPod(pod *corev1.Pod) bool {
 	return kube.ResultOf(pod, last).IsOver() && (!hasResult || (report.Succeeded && last == resource.SenderContainer))
 }
 
-// needsInspectionPod reports whether pod inspects a source, or keeps the volume attached until the next inspection Pod has it. A snapshot
-// PVC is released as soon as possible, because other snapshots need it.
+// needsInspectionPod reports whether pod inspects or sends a source, or keeps the volume attached until the next inspection Pod has it.
+// A snapshot PVC is released as soon as possible, because other snapshots need it.
 func (ro *RecoveryObserver) needsInspectionPod(pod *corev1.Pod) bool {
 	to := ro.SuccessorPod()
 	return slices.ContainsFunc(ro.Sources, func(source *RecoverySource) bool {
-		if source.inspectionPod == pod {
-			return source.Kind == plan.OnVolume || to == nil || !isRunning(to)
-		}
 		isAwaited := source.State == plan.NotRead || source.State == plan.Reading
+		switch pod {
+		case source.inspectionPod:
+			return source.Kind == plan.OnVolume || !isRunning(to)
+		case source.senderPod:
+			return source.State != plan.Unreadable && (source.InUse || isAwaited || !isRunning(to))
+		}
 		return isAwaited && pod.Spec.NodeName != "" && pod.Name == resource.InspectionPodName(ro.cluster, source.Name, true)
 	})
 }

@@ -238,7 +238,7 @@ var unreachedRules = map[string][]string{
 	"annotations and objects of others": {"disabled", "names-taken", "copies", "namesake", "first-data"},
 	"take-overs and snapshots":          {"take-over", "restore", "retained-volumes"},
 	"outside members":                   joinRules(), // TestNoStepOfAJoinIsUnsafe enumerates those
-	"recoveries":                        {"recover", "read-remains", "reuse-volumes", "await-recovery"},
+	"recoveries":                        {"recover", "read-remains", "prepare-recovery", "reuse-volumes", "await-recovery"},
 	"certificates and authentication":   {"secure", "reconnect", "readmit", "barred", "readdress", "await-certificates", "await-auth"},
 	"versions":                          {"cancel-downgrade", "confirm-version", "downgrade", "preflight", "refused-version"},
 	"startup checks":                    {"rehearse", "await-verdict", "await-rehearsal"},

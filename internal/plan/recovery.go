@@ -34,12 +34,14 @@ const (
 //	Forming     d becomes a member, and serves.
 //	Growing     e and f join.
 //
-// If the source is the volume of a, then d gets its data in the phase Stopping, when a no longer writes to it.
+// If the source is the volume of a, then d gets its data in the phase Stopping, when a no longer writes to it. After a permanent
+// loss of quorum, d need not wait for that, nor for the request: see recovery_preparation.go.
 type Recovery struct {
 	Phase     RecoveryPhase // of the last recovery, as recorded in status; empty if there was none
 	Requested bool          // spec.recovery has a valid new request, which the status does not record yet
 	Inactive  Condition     // why the request in the spec has failed or has no effect; empty otherwise
 	Confirmation
+	Preparation Preparation // as recorded in status
 
 	HadQuorum      bool     // the cluster had a quorum when the recovery was requested or, later, when members began to stop
 	Unpausable     []string // members and spares that lose their data when they stop
@@ -212,9 +214,23 @@ func prepareRecovery(c Cluster) (Decision, bool) {
 	if d, ok := ensureSafetySnapshot(c); ok {
 		return d, ok
 	}
+	if d, ok := keepVolumesAttached(c); ok {
+		return d, ok
+	}
 	d, ok = takeStep(BeginStop{}, reasons.Recovering, "pausing all members to rebuild the cluster from "+source.describe())
 	d.CausesOutage = true
 	return d, ok
+}
+
+// keepVolumesAttached starts a Pod on each volume that is read again after its member has stopped. Attaching it anew can take a minute.
+func keepVolumesAttached(c Cluster) (Decision, bool) {
+	for _, s := range c.Recovery.Sources {
+		d, ok := startSender(c, s)
+		if s.InUse && s.State == Read && s.Sender == NoSender && c.IsResponding(s.Member) && !c.wasRefused(d.Step) {
+			return d, ok
+		}
+	}
+	return noDecision()
 }
 
 // recoveryObstacle returns why the recorded request must not be carried out now, or an empty string. While a majority of the voters still

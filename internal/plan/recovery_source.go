@@ -35,7 +35,7 @@ const (
 	Unreadable              // it cannot be used
 )
 
-// SenderState is the state of the Pod that streams a data source to the successor. For a member's volume, that is the inspection Pod.
+// SenderState is the state of the Pod that streams a data source to the successor. See startSender.
 type SenderState int
 
 // The states of a sender.
@@ -120,6 +120,11 @@ func (r Recovery) newest(counts func(DataSource) bool) (newest DataSource, ok bo
 		if counts(s) && (!ok || s.isNewerThan(newest)) {
 			newest = s
 			ok = true
+		}
+	}
+	for _, s := range r.Sources { // among equals, the one that is copied already
+		if counts(s) && s.Name == r.Successor.Source && s.endsLike(newest) && s.Revision >= newest.Revision {
+			return s, true
 		}
 	}
 	return newest, ok

@@ -21,6 +21,9 @@ type Successor struct {
 	Lacks            Shortage
 	Problem          string // why it has failed, or what it waits for
 
+	Speculative bool       // it copies the data before the members stop: see recovery_preparation.go
+	Copy        DataSource // the volume's data that it has fetched; zero if that is unknown
+
 	UsesLastGoodSettings bool // it gets the last known good settings instead of those in the spec
 	HasAlternative       bool // the last known good settings differ from the spec
 }
@@ -104,13 +107,14 @@ func prepareSuccessor(c Cluster) (DataSource, Decision, bool) {
 // ensureUsableSuccessor names a new successor if there is none, or if the current one is unusable.
 func ensureUsableSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	n := c.Recovery.Successor
-	hasOtherSource := n.State >= SuccessorHasPod && n.Source != source.Name && (n.Source != "" || source.Kind != OnVolume)
 	switch {
 	case n.State == NoSuccessor:
-		return takeStep(NameSuccessor{}, reasons.Recovering, "choosing the name of the new member that restores the data")
+		return nameSuccessor(source.InUse && c.IsQuorumGone() && c.Recovery.Phase == RecoveryChecking)
+	case whySpeculationFailed(c) != "":
+		return takeStep(NameSuccessor{}, reasons.Recovering, "retrying with another new member: "+whySpeculationFailed(c))
 	case n.State == SuccessorLost:
 		return takeStep(NameSuccessor{}, reasons.Recovering, "retrying with another new member: "+n.Problem)
-	case n.Outdated || hasOtherSource:
+	case n.isOutdatedFor(source):
 		return takeStep(NameSuccessor{}, reasons.Recovering,
 			"retrying with another new member: the data or the settings for "+n.Name+" have changed")
 	case n.State != SuccessorFailed:
@@ -119,6 +123,24 @@ func ensureUsableSuccessor(c Cluster, source DataSource) (Decision, bool) {
 		return takeStep(NameSuccessor{}, reasons.Recovering, "retrying: "+n.Problem)
 	}
 	return c.failRecovery(n.Problem)
+}
+
+func nameSuccessor(speculative bool) (Decision, bool) {
+	return takeStep(NameSuccessor{Speculative: speculative}, reasons.Recovering, "choosing the name of the new member that restores the data")
+}
+
+func (n Successor) isOutdatedFor(source DataSource) bool {
+	hasOtherSource := n.State >= SuccessorHasPod && n.Source != source.Name && (n.Source != "" || source.Kind != OnVolume)
+	return n.Outdated || hasOtherSource || n.hasStaleCopy(source)
+}
+
+// startSender creates the Pod that sends s. An ordinary successor gets the data from the inspection Pod, so that it is exactly the data
+// that was inspected.
+func startSender(c Cluster, s DataSource) (Decision, bool) {
+	if c.Recovery.Successor.Speculative {
+		return takeStep(SendData{s.Name}, reasons.Recovering, "mounting "+s.Name+" (read-only) for the new member")
+	}
+	return readSource(s)
 }
 
 // moveSuccessor falls back to a second directory on a previous member's volume if the successor gets no volume. It tries each volume once.
@@ -133,7 +155,7 @@ func moveSuccessor(c Cluster) (Decision, bool) {
 	case !isShort || n.Age < timeout:
 		return noDecision()
 	case len(n.ShareableVolumes) > 0:
-		return takeStep(NameSuccessor{n.ShareableVolumes[0]}, reasons.Recovering,
+		return takeStep(NameSuccessor{Beside: n.ShareableVolumes[0]}, reasons.Recovering,
 			"restoring into a separate directory on the existing PVC "+n.ShareableVolumes[0]+": "+n.Problem)
 	case n.SharedVolume == "":
 		return noDecision()
@@ -147,7 +169,7 @@ func moveSuccessor(c Cluster) (Decision, bool) {
 func createSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	switch n := c.Recovery.Successor; {
 	case n.State < SuccessorRestoring && source.Sender == NoSender:
-		return readSource(source)
+		return startSender(c, source)
 	case n.State == SuccessorNamed:
 		return takeStep(CreateSuccessorVolume{}, reasons.Recovering, "preparing a volume for "+n.Name)
 	case n.State == SuccessorHasVolume && n.Problem != "":
@@ -169,7 +191,7 @@ func awaitSuccessorData(c Cluster, source DataSource) (Decision, bool) {
 		return c.awaitInRecovery("reading " + source.Name + source.Why)
 	case needsData && source.Sender == SenderReady:
 		return takeStep(ConnectSuccessor{source.Name}, reasons.Recovering, "connecting "+n.Name+" to "+source.Name)
-	case n.State == SuccessorVerified, n.State == SuccessorFetching && source.InUse:
+	case n.State == SuccessorVerified, n.State == SuccessorFetching && source.InUse && !n.Speculative:
 		return noDecision()
 	case n.Lacks == LacksNodeCapacity && c.Recovery.Phase == RecoveryChecking && !c.InMemory:
 		n.Problem += "; free capacity for one more Pod, or pause the members first with kubectl etcd recover --yes --force"

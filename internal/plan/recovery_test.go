@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -24,6 +25,7 @@ var recoveryWords = map[string]func(*Recovery){
 	"saved":              func(r *Recovery) { r.SafetySnapshot.Complete = true },
 	"saving-failed":      func(r *Recovery) { r.SafetySnapshot.Problem = "the bucket is full" },
 	"reuses-volumes":     func(r *Recovery) { r.Reuse.Recorded = true },
+	"speculative":        func(r *Recovery) { r.Successor.Speculative = true },
 	"successor-outdated": func(r *Recovery) { r.Successor.Outdated = true },
 }
 
@@ -36,6 +38,7 @@ var (
 		"new":        {State: Reading, Sender: SenderStarting, MightBeEmpty: true},
 		"new-1m":     {State: Reading, Sender: SenderStarting, MightBeEmpty: true, ReadingFor: time.Minute},
 		"read":       {State: Read, Sender: SenderReady},
+		"previewed":  {State: Read, Sender: NoSender},
 		"connected":  {State: Read, Sender: SenderKnown},
 		"unreadable": {State: Unreadable, Why: "a checksum is wrong"},
 	}
@@ -127,6 +130,10 @@ func parseSuccessor(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriv
 	case "settings": // proven or spec, if the two differ
 		n.HasAlternative = true
 		n.UsesLastGoodSettings = a.Vals[0] == "proven"
+	case "copy": // term/index/revision
+		n.Copy = parseDataSource(t, d, n.Source+"/read/"+a.Vals[0])
+	case "preparation":
+		c.Recovery.Preparation.State = PreparationState(a.Vals[0])
 	case "beside":
 		n.SharedVolume = a.Vals[0]
 	case "quota-refuses":
@@ -167,6 +174,9 @@ func parseDataSource(t *testing.T, d *datadriven.TestData, text string) DataSour
 func describeRecovering(c Cluster, d Decision) string {
 	if phase := ReachedPhase(c); phase != c.Recovery.Phase {
 		return "the recovery reaches the phase " + string(phase) + "\n"
+	}
+	if c.Recovery.Preparation.State != "" {
+		return fmt.Sprintf("preparation: %v\n", PreparationAfter(c, d))
 	}
 	if v, _ := Recovering(c, d); v.Holds && v.Message != d.Message {
 		return v.Reason + ": " + v.Message + "\n"

@@ -121,6 +121,8 @@ var urgentRules = []rule{
 		doc: "Regaining access: a member that rejects the operator's credentials restarts with new certificates, while all Pods are ready."},
 	{name: "read-remains", decide: readRemains, does: repairs, mayFail: true,
 		doc: "After a permanent loss of quorum, the remaining volumes are read, to show what a recovery can save."},
+	{name: "prepare-recovery", decide: prepareInAdvance, does: repairs, slot: ReplacementSlot, mayFail: true,
+		doc: "Then a new Pod restores the newest data on a new volume. It serves no clients until a user confirms the recovery."},
 	{name: "barred", decide: reportAccessDenied, blocks: memberWork,
 		doc: "Access denied: if no majority can be queried because members reject the operator's credentials, nothing is changed."},
 	{name: "reach-outside", decide: reachExternal, does: repairs, blocks: memberWork, join: onlyInJoin,

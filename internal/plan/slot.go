@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -28,7 +29,8 @@ func (t Slot) isNeeded(c Cluster, d Decision) bool {
 	case ReplacementSlot:
 		step, begins := d.Step.(RecordReplacement)
 		m, _ := c.findMember(step.Name)
-		return begins && needsSlot(c, m)
+		_, prepares := d.Step.(NameSuccessor)
+		return prepares || (begins && needsSlot(c, m))
 	case RolloutSlot:
 		if isRollout(d) {
 			return canRolloutWait(c)
@@ -123,6 +125,8 @@ func IsRollingOut(c Cluster, d Decision, was bool) bool {
 // Rank orders the queued clusters, lowest first. 0 is for a cluster that waiting puts at risk.
 func (t Slot) Rank(c Cluster) int {
 	switch {
+	case t == ReplacementSlot && c.IsQuorumGone(): // a preparation repairs nothing
+		return precedence.Optional
 	case t == ReplacementSlot:
 		return c.HealthyVoters() - quorum.Size(c.Voters())
 	case t == RolloutSlot && needsUpkeepSoon(c), t == MoveSlot && blocksDrain(c):

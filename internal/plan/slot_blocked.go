@@ -11,10 +11,18 @@ func IsBlocked(c Cluster, d Decision) bool {
 	switch {
 	case d.Status == progress.Ready, d.Advances(), c.SinceLastStep < progress.ObstacleGrace, c.count(isCopying) > 0:
 		return false
+	case isPreparationWorking(c):
+		return false
 	case d.Status == progress.Stalled, d.StepFailed, c.Disabled, c.count(meetsObstacle) > 0:
 		return true
 	}
 	return c.SinceLastStep >= progress.SlowStartGrace && c.count(isBeingPrepared) > 0
+}
+
+func isPreparationWorking(c Cluster) bool {
+	n := c.Recovery.Successor
+	isStarting := n.State == SuccessorStarting && n.Lacks == LacksNothing && c.SinceLastStep < progress.SlowStartGrace
+	return c.Recovery.Preparation.State == PreparationRunning && (isStarting || n.State == SuccessorFetching || n.State == SuccessorRestoring)
 }
 
 func isCopying(m Member) bool { return isLearner(m) && isStaying(m) && !m.Down && m.LossReason == "" }

@@ -185,10 +185,15 @@ type (
 	}
 	// ReadData creates an inspection Pod, which reads a data source without changing it.
 	ReadData struct{ Source string }
+	// SendData creates the Pod that sends a data source to a speculative successor.
+	SendData struct{ Source string }
 	// DeleteLeftover deletes a Pod or a volume that a recovery has created.
 	DeleteLeftover Leftover
 	// NameSuccessor records the first new member of a recovery in status, and in Beside the previous member's PVC that it shares, if any.
-	NameSuccessor struct{ Beside string }
+	NameSuccessor struct {
+		Beside      string
+		Speculative bool
+	}
 	// CreateSuccessorVolume creates the successor's volume, or records its directory on the shared one.
 	CreateSuccessorVolume struct{}
 	// CreateSuccessorPod creates the successor's Pod, which restores the data and then waits.
@@ -284,6 +289,7 @@ func (ResumeMember) step()          {}
 func (BeginRecovery) step()         {}
 func (RecordRecovery) step()        {}
 func (ReadData) step()              {}
+func (SendData) step()              {}
 func (DeleteLeftover) step()        {}
 func (NameSuccessor) step()         {}
 func (CreateSuccessorVolume) step() {}

@@ -58,6 +58,7 @@ func buildHelperPods(t *testing.T, c *v1alpha2.EtcdCluster, platformIDs bool) ma
 	all := map[string]*corev1.Pod{
 		"StartupCheck":                        resource.StartupCheck(c, resource.StartupCheckIntent{PlatformUserIDs: platformIDs}),
 		"InspectionPod":                       resource.InspectionPod(idle, "db-read", memberData, in),
+		"SenderPod":                           resource.SenderPod(idle, "db-send", memberData, in),
 		"InspectionPod that sends a volume":   resource.InspectionPod(c, "db-read", memberData, in),
 		"InspectionPod that sends a snapshot": resource.InspectionPod(c, "db-read", snapshot, in),
 		"CleanupPod":                          resource.CleanupPod(c, "data-db-a", "data", in),

@@ -65,7 +65,7 @@ func networkOf(t *testing.T, c *v1alpha2.EtcdCluster, spec v1alpha2.NetworkPolic
 	add("prod", "pruner", resource.Pruner(schedule, c, task.ArchiveSettings{}, resource.AgentIntent{}).Labels)
 	c, data := c.DeepCopy(), resource.RestoreMemberData("claim", "data")
 	add("prod", "reader", resource.InspectionPod(c, "reader", data, resource.AgentIntent{}).Labels)
-	c.Status.Recovery = &v1alpha2.RecoveryStatus{Successor: &v1alpha2.RecoverySuccessor{Ordinal: 4}}
+	c.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryChecking, Successor: &v1alpha2.RecoverySuccessor{Ordinal: 4}}
 	plan := resource.SuccessorPlan{Member: member(c).Spec}
 	plan.Member.Restore = data
 	add("prod", "successor", resource.SuccessorPod(c, plan, resource.SuccessorIntent{}).Labels)

@@ -69,6 +69,14 @@ func ActiveRecovery(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryStatus {
 	return r
 }
 
+// PreparationOf returns status.quorumLoss.preparation, or the zero value.
+func PreparationOf(st *v1alpha2.EtcdClusterStatus) v1alpha2.RecoveryPreparation {
+	if st.QuorumLoss == nil || st.QuorumLoss.Preparation == nil {
+		return v1alpha2.RecoveryPreparation{}
+	}
+	return *st.QuorumLoss.Preparation
+}
+
 // IsStoppingMembers reports whether a recovery is stopping or removing the old members.
 func IsStoppingMembers(c *v1alpha2.EtcdCluster) bool {
 	r := c.Status.Recovery

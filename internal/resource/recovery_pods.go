@@ -25,7 +25,7 @@ const (
 	volumeTransferTLS = "transfer-tls"
 )
 
-// IsInspectionPod reports whether InspectionPod built the Pod.
+// IsInspectionPod reports whether InspectionPod or SenderPod built the Pod.
 func IsInspectionPod(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentInspection }
 
 // IsCleanupPod reports whether CleanupPod built the Pod.
@@ -44,24 +44,26 @@ func InspectionPodName(c *v1alpha2.EtcdCluster, source string, inUse bool) strin
 	} else if c.Status.ClusterID == "" { // a retained volume: the Pod also checks the version, which a user may correct
 		source = fmt.Sprintln(source, c.UID, c.Spec.Version, inUse)
 	}
+	return PreviewPodName(c, source)
+}
+
+// PreviewPodName returns the name of the Pod that inspects a data source after a loss of quorum, before any request.
+func PreviewPodName(c *v1alpha2.EtcdCluster, source string) string {
 	return c.Name + "-read-" + digest(source, 8)
 }
 
 // InspectionPod returns a Pod that examines a member's data directory, read-only. During a recovery, it then keeps running to send the data
 // to the successor. A snapshot file is sent without inspection.
 func InspectionPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
-	t := task.Task{Location: from.Source, Exact: true, MemberData: from.MemberData, EtcdVersion: WithoutFailedSettings(c).Spec.Version}
+	t := readTask(c, from)
+	t.SkipScan = in.SkipScan
 	in.Kind = task.Inspect
 	inspector := volumePod(c, name, componentInspection, t, in)
 	r := ActiveRecovery(c)
 	if r == nil {
 		return inspector
 	}
-	in.Kind = task.Send
-	t.Sender = task.Sender{Name: name, Address: fmt.Sprintf(":%d", PeerPort)}
-	pod := volumePod(c, name, componentInspection, t, in)
-	pod.Spec.Containers[0].Name = SenderContainer
-	mountTransferSecret(c, &pod.Spec)
+	pod := SenderPod(c, name, from, in)
 	if from.MemberData {
 		pod.Spec.InitContainers = inspector.Spec.Containers
 	}
@@ -69,9 +71,29 @@ func InspectionPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRe
 	return pod
 }
 
+// SenderPodName returns the name of the Pod that sends a data source to the current speculative successor.
+func SenderPodName(c *v1alpha2.EtcdCluster, source string) string {
+	return c.Name + "-send-" + digest(fmt.Sprintln(source, SuccessorName(c)), 8)
+}
+
+// SenderPod returns a Pod that mounts a volume read-only, and sends its data to the successor.
+func SenderPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
+	t := readTask(c, from)
+	t.Sender = task.Sender{Name: name, Address: fmt.Sprintf(":%d", PeerPort)}
+	in.Kind = task.Send
+	pod := volumePod(c, name, componentInspection, t, in)
+	pod.Spec.Containers[0].Name = SenderContainer
+	mountTransferSecret(c, &pod.Spec)
+	return pod
+}
+
+func readTask(c *v1alpha2.EtcdCluster, from *v1alpha2.MemberRestore) task.Task {
+	return task.Task{Location: from.Source, Exact: true, MemberData: from.MemberData, EtcdVersion: WithoutFailedSettings(c).Spec.Version}
+}
+
 // LastInspectionContainer returns the container of an inspection Pod that runs last.
 func LastInspectionContainer(pod *corev1.Pod) string {
-	if pod.Annotations[v1alpha2.AnnotationRecovery] != "" {
+	if slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == SenderContainer }) {
 		return SenderContainer
 	}
 	return AgentContainer

@@ -51,6 +51,8 @@ type AgentIntent struct {
 	EtcdVersion string
 	// Customization is the members' custom image, flags and variables. A verification uses only its image.
 	Customization v1alpha2.Customization
+	// SkipScan lets an inspection read only the WAL and the header of the database.
+	SkipScan bool
 }
 
 // AgentSource describes how the Job connects to etcd. Trust, Client and Root are names of objects.

@@ -22,6 +22,8 @@ import (
 //	fetch-snapshot    copies the data
 //	check-data        restores it on the volume, and lets etcd open it
 //	etcd              waits until the Pod has the label of a member
+//
+// A speculative successor lacks the first two. They find faults early for a successor that gets its data only after the members stop.
 const (
 	// SettingsContainer and DataContainer are the init containers with the two checks.
 	SettingsContainer = "check-settings"
@@ -42,6 +44,8 @@ type SuccessorPlan struct {
 	Source string `json:"source,omitempty"`
 	// Root is the resource version of the Secret with the password that root gets in the data.
 	Root string `json:"root,omitempty"`
+	// RemovedUsers are deleted from the data of a snapshot.
+	RemovedUsers []string `json:"removedUsers,omitempty"`
 }
 
 // SuccessorIntent is what the Pod of a successor needs in addition to its plan.
@@ -56,10 +60,32 @@ type SuccessorIntent struct {
 // IsSuccessor reports whether a Pod or a PVC was created for a successor, and is not a member's yet.
 func IsSuccessor(o metav1.Object) bool { return o.GetLabels()[labelComponent] == componentSuccessor }
 
+// SuccessorOf returns the record of the successor of the active recovery, or else of the preparation. It is nil if there is none.
+func SuccessorOf(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySuccessor {
+	if r := ActiveRecovery(c); r != nil {
+		return r.Successor
+	}
+	return PreparationOf(&c.Status).Successor
+}
+
+// HasSpeculativeSuccessor reports whether the successor copies the data without waiting for the members to stop.
+func HasSpeculativeSuccessor(c *v1alpha2.EtcdCluster) bool {
+	record := SuccessorOf(c)
+	return record != nil && record.Speculative
+}
+
+// SuccessorUsesLastGood reports whether the successor gets the settings of status.template instead of the spec.
+func SuccessorUsesLastGood(c *v1alpha2.EtcdCluster) bool {
+	if r := ActiveRecovery(c); r != nil {
+		return r.ProvenSettings
+	}
+	return PreparationOf(&c.Status).ProvenSettings
+}
+
 // SuccessorName returns the name of the successor, or an empty string if no recovery has one now.
 func SuccessorName(c *v1alpha2.EtcdCluster) string {
-	if r := ActiveRecovery(c); r != nil && r.Successor != nil {
-		return MemberName(c.Name, c.UID, r.Successor.Ordinal)
+	if record := SuccessorOf(c); record != nil {
+		return MemberName(c.Name, c.UID, record.Ordinal)
 	}
 	return ""
 }
@@ -84,7 +110,7 @@ func (p SuccessorPlan) Describes(m *v1alpha2.EtcdMember) bool {
 
 // SuccessorMember returns the EtcdMember that the successor would get now. shared is the volume that it reuses, or nil.
 func SuccessorMember(c *v1alpha2.EtcdCluster, shared *corev1.PersistentVolumeClaim) *v1alpha2.EtcdMember {
-	ordinal := c.Status.Recovery.Successor.Ordinal
+	ordinal := SuccessorOf(c).Ordinal
 	m := Member(successorTarget(c), MemberIntent{Ordinal: ordinal, InitialMember: true, ReusableVolume: shared})
 	m.Spec.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: m.Spec.PeerURL})
 	m.Spec.ClusterToken = fmt.Sprintf("%s-%d", ClusterToken(c.Namespace, c.Name, c.UID), ordinal)
@@ -93,7 +119,7 @@ func SuccessorMember(c *v1alpha2.EtcdCluster, shared *corev1.PersistentVolumeCla
 }
 
 func successorTarget(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
-	if c.Status.Recovery.ProvenSettings {
+	if SuccessorUsesLastGood(c) {
 		return Target(c, false)
 	}
 	return WithoutFailedSettings(c)
@@ -149,7 +175,10 @@ func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) 
 		return o
 	}
 	fetch.Resources = WithScratch(fetch.Resources, in.CopyBytes)
-	pod.Spec.InitContainers = []corev1.Container{reach, check(SettingsContainer, "settings"), *fetch, check(DataContainer, "data")}
+	pod.Spec.InitContainers = []corev1.Container{*fetch, check(DataContainer, "data")}
+	if !HasSpeculativeSuccessor(c) {
+		pod.Spec.InitContainers = slices.Insert(pod.Spec.InitContainers, 0, reach, check(SettingsContainer, "settings"))
+	}
 	annotateLocalVolumes(m, pod)
 	return pod
 }
@@ -167,7 +196,7 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 		t.Until.CurrentTimeline = c.Status.ClusterID
 	}
 	t.Quota = Quota(m.Spec.Options, UsableSize(m))
-	t.RemovedUsers = removedUsers(c)
+	t.RemovedUsers = RemovedUsers(c)
 	if t.Access == "" && !t.MemberData && RootLoginOf(c) != "" && StageOf(c, ClientPlane) == v1alpha2.TLSMutual {
 		t.InitialAuth = v1alpha2.RootWithCertificate // the operator knows no password of root, and needs none
 	}
@@ -181,8 +210,8 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 	return t, func(pod *corev1.PodSpec) { addStoreAccess(pod, t.Location, true) }
 }
 
-// removedUsers returns the users that the operator has managed, and that the spec no longer declares.
-func removedUsers(c *v1alpha2.EtcdCluster) []string {
+// RemovedUsers returns the users that the operator has managed, and that the spec no longer declares.
+func RemovedUsers(c *v1alpha2.EtcdCluster) []string {
 	if c.Spec.Auth == nil || c.Status.AuthHistory == nil {
 		return nil
 	}

@@ -41,6 +41,38 @@ func TestOperatorUpgradeCompletesRecoveriesInEveryPhase(t *testing.T) {
 	}
 }
 
+// TestOperatorUpgradeKeepsSuccessorsAndPreparesRecoveries upgrades a release that has successors, but prepares none before the request.
+func TestOperatorUpgradeKeepsSuccessorsAndPreparesRecoveries(t *testing.T) {
+	deployRelease(t, releasedWithPromotions)
+	var all []*heldRecovery
+	for _, phase := range []v1alpha2.RecoveryPhase{"", v1alpha2.RecoveryChecking, v1alpha2.RecoveryStopping, v1alpha2.RecoveryReplacing} {
+		all = append(all, &heldRecovery{cluster: newCluster(t, replicas(2)), phase: phase, afterLoss: true})
+	}
+	for _, r := range all {
+		r.awaitReady(2)
+		r.loseSecondMember()
+	}
+	unrequested, held := all[0], all[1:]
+	for _, r := range held {
+		r.begin()
+	}
+	for _, r := range held {
+		r.awaitPhase(r.phase)
+	}
+	deploy(t)
+	prepared := unrequested.awaitPrepared()
+	for _, r := range held {
+		r.release()
+	}
+	unrequested.runPlugin("recover", unrequested.name, "--yes")
+	unrequested.expectStartedFrom(prepared)
+	for _, r := range all {
+		r.awaitPhase(v1alpha2.RecoveryComplete)
+		r.awaitReady(2)
+		r.verifyData()
+	}
+}
+
 // heldRecovery is a recovery that cannot get past a phase until its release.
 type heldRecovery struct {
 	*cluster

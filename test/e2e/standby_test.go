@@ -107,3 +107,14 @@ func TestStandbyTakesOverAsPlannedAndAfterALoss(t *testing.T) {
 	standby.awaitReady(1)
 	(&busyCluster{standby.cluster, load}).expectKeys(load.Journal.AckedOutside(announced.Time, time.Now()))
 }
+
+func TestStandbyOfALargeDatabaseIsPromotedThroughAStub(t *testing.T) {
+	parallel(t, 2)
+	primary := newBucketCluster(t, replicas(1), func(o *v1alpha2.EtcdCluster) { o.Spec.Storage.Size.Set(1 << 30) })
+	primary.awaitReady(1)
+	primary.writeMiBAs(anonymous, "large", 70)
+	primary.archiveTo(primary.bucket.Location("first", true))
+	standby := primary.newStandby()
+	standby.takeOverAsPlanned(primary, primary.startLoad())
+	standby.expectRestoredThroughStub()
+}

@@ -91,6 +91,7 @@ var suites = map[string][]string{
 		"TestImageWithoutEtcdutlIsReported",
 		"TestOnlyForceGivesUpMembersThatCouldComeBack",
 		"TestOrphanedMembersLoseNoWriteInARestore",
+		"TestPreparationEndsWhenTheQuorumReturns",
 		"TestRetainedVolumeIsRestoredWithoutItsPassword",
 		"TestSnapshotWithAuthenticationNeedsNoOldManifest",
 		"TestRestoreAndRecoveryWorkOnEveryKindOfStorage",
@@ -121,6 +122,7 @@ var suites = map[string][]string{
 	},
 	"disaster": {"TestApplicationIsServedAgainFromNothing"},
 	"standby": {
+		"TestStandbyOfALargeDatabaseIsPromotedThroughAStub",
 		"TestStandbySwitchesThereAndBackUnderGitOps",
 		"TestStandbyTakesEverySettingAndKnowsOfOtherPrimaries",
 		"TestStandbyTakesOverAsPlannedAndAfterALoss",
@@ -246,6 +248,7 @@ var suites = map[string][]string{
 		"TestOperatorUpgradeContinuesAnEncryptedArchive",
 		"TestOperatorUpgradeKeepsArchiveStandbyJoinAndSpare",
 		"TestJoinsOfAReleaseAreFinishedAndUndone",
+		"TestOperatorUpgradeKeepsSuccessorsAndPreparesRecoveries",
 		"TestOperatorUpgradeRestartsNoMember",
 	},
 	"versions": {

@@ -23,6 +23,8 @@ func (k *kubelet) reportFetch(pod *corev1.Pod) string {
 	report := task.Report{Succeeded: true}
 	if t, _ := taskOf(pod); t.Until != nil {
 		report.Point = k.w.endOfArchive(scratchOf(pod))
+	} else if t.MemberData {
+		report.Member = task.ParseReport(k.inspect(scratchOf(pod)).Message).Member
 	}
 	text, err := report.Encode()
 	k.w.must(err)

@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// loseQuorumForGood deletes all volumes except one that has every acknowledged write. Then it requests the recovery, as a user would.
-func loseQuorumForGood(w *world) {
+// loseMajority deletes all volumes except one that has every acknowledged write.
+func loseMajority(w *world) {
 	kept := ""
 	for _, p := range w.kubelet.processes {
 		keys := p.Keys()
@@ -22,6 +22,11 @@ func loseQuorumForGood(w *world) {
 			w.loseVolumeOf(m.Name)
 		}
 	}
+}
+
+// loseQuorumForGood loses the majority, and requests the recovery at once.
+func loseQuorumForGood(w *world) {
+	loseMajority(w)
 	w.waitFor("the loss of quorum is permanent", func() bool {
 		loss := w.cluster().Status.QuorumLoss
 		return loss != nil && loss.Permanent && loss.Data != nil

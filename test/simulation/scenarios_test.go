@@ -87,6 +87,7 @@ var scenarios = []scenario{
 		begin: deleteMembers(3), done: areMembersAdopted, after: (*world).verifySameMembers,
 	},
 	{name: "recover from one of three volumes", setup: runningRecorded, begin: loseQuorumForGood, done: isRecovered, after: (*world).verify},
+	{name: "prepare a recovery", setup: runningRecorded, begin: loseMajority, done: isPrepared, after: (*world).verifyPreparedRecovery},
 	{name: "restore in place", setup: runningRecorded, begin: restoreInPlace, done: isRecovered, after: (*world).verify},
 	{name: "fill the quota", setup: runningRecorded, begin: fillQuota, done: isAvailable, after: (*world).verifySameMembers},
 	{name: "scheduled patch", setup: runningWithPatches, begin: reachPatchRun, done: isPatched, after: (*world).verifySameMembers},

@@ -49,7 +49,11 @@ func lossEnv(change func(*v1alpha2.EtcdCluster)) testEnv {
 // "complete", the remaining data has every acknowledged write. In "snapshot", the best known data is a snapshot, not a volume.
 func TestTheLossOfAQuorumIsDescribed(t *testing.T) {
 	for name, change := range map[string]func(*v1alpha2.EtcdCluster){
-		"recover-lost":     nil,
+		"recover-lost": func(c *v1alpha2.EtcdCluster) {
+			c.Status.QuorumLoss.Preparation = &v1alpha2.RecoveryPreparation{
+				State: v1alpha2.PreparationComplete, Message: "the new member demo-r8w5n has restored " + c.Status.QuorumLoss.Data.Name,
+			}
+		},
 		"recover-away":     func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Permanent = false },
 		"recover-complete": func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Data.Complete = true },
 		"recover-no-data":  func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Data = nil },

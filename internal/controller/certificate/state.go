@@ -142,7 +142,8 @@ func (s *clusterState) readSuccessor(ctx context.Context, from client.Reader) er
 	switch err := from.Get(ctx, types.NamespacedName{Namespace: s.cluster.Namespace, Name: m.name}, &pod); {
 	case err == nil:
 		s.pods = append(s.pods, pod)
-		if resource.IsIrreversible(s.cluster.Status.Recovery) { // before that, a successor with outdated CAs is simply replaced
+		r := resource.ActiveRecovery(s.cluster)
+		if r != nil && resource.IsIrreversible(r) { // before that, a successor with outdated CAs is simply replaced
 			m.pod = &pod
 		}
 	case !apierrors.IsNotFound(err):

@@ -122,7 +122,7 @@ func (r *Reconciler) grantEmptyStart(ctx context.Context, s *observe.State, m *o
 	return r.patchMemberStatus(ctx, m, func(st *v1alpha2.EtcdMemberStatus) {
 		st.Grant = &v1alpha2.StartGrant{State: v1alpha2.GrantOpen}
 		if m.Object.Name == resource.SuccessorName(s.Cluster) {
-			st.Grant = s.Cluster.Status.Recovery.Successor.Grant
+			st.Grant = resource.SuccessorOf(s.Cluster).Grant
 		}
 	})
 }

@@ -39,11 +39,17 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 	}
 	if loss := c.Status.QuorumLoss; loss != nil {
 		recovery.LostSince = &loss.Since
+		recovery.Successor = resource.PreparationOf(&c.Status).Successor
 		if !resource.HasDataSource(recovery.Request) {
 			recovery.Data = loss.Data
 		}
 	}
-	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Recovery = recovery })
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		st.Recovery = recovery
+		if st.QuorumLoss != nil {
+			st.QuorumLoss.Preparation = nil
+		}
+	})
 }
 
 // beginStop enters the phase Stopping, and records the newest data found so far as the confirmed source. Volumes are inspected again

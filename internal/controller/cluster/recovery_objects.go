@@ -37,22 +37,30 @@ const revisionGap = 1_000_000_000
 
 var errIncompleteSecret = errors.New("the Secret lacks keys")
 
-// nameSuccessor reserves the ordinal of the next successor. beside names an existing PVC to share, or is empty for a new one.
-func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, beside string) error {
-	next := &v1alpha2.RecoverySuccessor{Ordinal: s.LastOrdinal + 1, Since: metav1.NewTime(r.Now()), Beside: beside}
+// nameSuccessor reserves the ordinal of the next successor.
+func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, observed plan.Cluster, step plan.NameSuccessor) error {
+	next := &v1alpha2.RecoverySuccessor{
+		Ordinal: s.LastOrdinal + 1, Since: metav1.NewTime(r.Now()), Beside: step.Beside, Speculative: step.Speculative,
+	}
+	if before := resource.SuccessorOf(s.Cluster); before != nil && before.Beside != "" && step.Beside != "" {
+		next.Tried = append(slices.Clone(before.Tried), before.Beside)
+	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		if before := st.Recovery.Successor; before != nil && before.Beside != "" && beside != "" {
-			next.Tried = append(slices.Clone(before.Tried), before.Beside)
-		}
 		st.LastOrdinal = next.Ordinal
-		st.Recovery.Successor = next
+		if resource.ActiveRecovery(s.Cluster) != nil {
+			st.Recovery.Successor = next
+			return
+		}
+		st.QuorumLoss.Preparation = &v1alpha2.RecoveryPreparation{
+			State: v1alpha2.PreparationRunning, Successor: next, ProvenSettings: plan.MayRecoverWithLastGood(observed),
+		}
 	})
 }
 
 // createSuccessorVolume creates the PVC of the successor. On a shared volume, it records the successor's directory as unused instead, so
 // that the directory is deleted if the recovery fails.
 func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State) error {
-	record := s.Cluster.Status.Recovery.Successor
+	record := resource.SuccessorOf(s.Cluster)
 	if record.Beside == "" {
 		return r.createOnce(ctx, resource.SuccessorPVC(s.Cluster))
 	}
@@ -69,7 +77,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	restore.Prepared = true
 	restore.RevisionBump = revisionGap
 	restore.MinRevision = max(s.Cluster.Status.HighestRevision+revisionGap, revision.Floor(r.Now()))
-	p := resource.SuccessorPlan{Member: m.Spec, Source: name}
+	p := resource.SuccessorPlan{Member: m.Spec, Source: name, RemovedUsers: resource.RemovedUsers(s.Cluster)}
 	restore.Access, p.Root = s.Recovery().RestoredAccess(restore)
 	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent(s.Cluster)}
 	for _, other := range s.Recovery().Sources { // another volume may turn out to be the newest
@@ -116,7 +124,9 @@ func (r *Reconciler) recordSuccessor(ctx context.Context, s *observe.State) erro
 	if len(resource.PVCsOf(pod)) > 0 {
 		grant.VolumeUID = string(s.Recovery().SuccessorPVC().UID)
 	}
-	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.Successor.Grant = grant })
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		resource.SuccessorOf(&v1alpha2.EtcdCluster{Status: *st}).Grant = grant
+	})
 }
 
 // connectSuccessor annotates the successor's Pod with the address of the inspection Pod that sends the data.
@@ -143,7 +153,7 @@ func (r *Reconciler) agentIntent() resource.AgentIntent {
 }
 
 // createInspectionPod creates the Pod that inspects the data on a volume.
-func (r *Reconciler) createInspectionPod(ctx context.Context, s *observe.State, name string) error {
+func (r *Reconciler) createInspectionPod(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
 	if resource.ActiveRecovery(s.Cluster) != nil {
 		if err := r.ensureTransferSecret(ctx, s.Cluster); err != nil {
 			return err
@@ -151,7 +161,18 @@ func (r *Reconciler) createInspectionPod(ctx context.Context, s *observe.State, 
 	}
 	source := s.Recovery().FindRecoverySource(name)
 	podName := resource.InspectionPodName(s.Cluster, name, source.InUse)
-	return r.createVolumeHelper(ctx, s, resource.InspectionPod(s.Cluster, podName, source.Restore, r.agentIntent()))
+	in := r.agentIntent()
+	in.SkipScan = !observed.Recovery.Successor.NeedsScan(source.DataSource)
+	return r.createVolumeHelper(ctx, s, resource.InspectionPod(s.Cluster, podName, source.Restore, in))
+}
+
+// createSenderPod creates the Pod that sends the data on a volume to a speculative successor.
+func (r *Reconciler) createSenderPod(ctx context.Context, s *observe.State, name string) error {
+	if err := r.ensureTransferSecret(ctx, s.Cluster); err != nil {
+		return err
+	}
+	from := s.Recovery().FindRecoverySource(name).Restore
+	return r.createVolumeHelper(ctx, s, resource.SenderPod(s.Cluster, resource.SenderPodName(s.Cluster, name), from, r.agentIntent()))
 }
 
 // ensureTransferSecret creates the certificate for the transfer from inspection Pods to the successor. Its CA key is used once, and

@@ -109,11 +109,24 @@ func quorumLoss(
 	used := resource.LastRecoveryNumber(s.Cluster)
 	if active == nil && observed.Recovery.Phase != plan.RecoveryChecking { // a request has its own sources
 		isValid = setPlannedData(s, observed, loss) && number > used
+		loss.Preparation = preparation(resource.PreparationOf(st), plan.PreparationAfter(observed, d))
 	}
 	if !isValid {
 		loss.Token = resource.RecoveryToken(resource.QuorumToken, s.Cluster.UID, max(now.Unix(), used+1, number+1))
 	}
 	return loss
+}
+
+func preparation(recorded v1alpha2.RecoveryPreparation, p plan.Preparation) *v1alpha2.RecoveryPreparation {
+	if p.State == "" {
+		return nil
+	}
+	if !p.KeepsSuccessor {
+		recorded = v1alpha2.RecoveryPreparation{}
+	}
+	recorded.State = v1alpha2.PreparationState(p.State)
+	recorded.Message = p.Message
+	return &recorded
 }
 
 func isQuorumLost(observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus) bool {

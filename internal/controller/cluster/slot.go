@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
@@ -102,9 +103,14 @@ func RunningRollouts(ctx context.Context, cached client.Reader, shard string) (s
 	})
 }
 
-// RunningReplacements returns the clusters of a shard that are replacing a member.
+// RunningReplacements returns the clusters of a shard that are replacing a member, or preparing a recovery.
 func RunningReplacements(ctx context.Context, cached client.Reader, shard string) (slot.Work, error) {
-	return runningWork(ctx, cached, shard, replacingSince)
+	return runningWork(ctx, cached, shard, func(st *v1alpha2.EtcdClusterStatus) time.Time {
+		if p := resource.PreparationOf(st); p.State == v1alpha2.PreparationRunning && p.Successor != nil {
+			return p.Successor.Since.Time
+		}
+		return replacingSince(st)
+	})
 }
 
 // replacingSince returns when the oldest unfinished replacement began. If the newest counted, repeatedly failing learners would hold the

@@ -87,11 +87,13 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.RecordRecovery:
 		return r.abortOrRestartRecovery(ctx, s, step)
 	case plan.ReadData:
-		return r.createInspectionPod(ctx, s, step.Source)
+		return r.createInspectionPod(ctx, s, observed, step.Source)
+	case plan.SendData:
+		return r.createSenderPod(ctx, s, step.Source)
 	case plan.DeleteLeftover:
 		return r.deleteLeftover(ctx, s.Recovery().FindLeftover(plan.Leftover(step)))
 	case plan.NameSuccessor:
-		return r.nameSuccessor(ctx, s, step.Beside)
+		return r.nameSuccessor(ctx, s, observed, step)
 	case plan.SwitchSettings:
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
 			recovery.ProvenSettings = step.ToProven

@@ -2,17 +2,21 @@ package precedence
 
 import (
 	"cmp"
+	"math"
 	"time"
 )
 
 // overdueAfter is the wait after which work ranks with the most urgent. New work could otherwise starve it.
 const overdueAfter = 30 * time.Minute
 
+// Optional is the rank of work that comes last, however long it has waited.
+const Optional = math.MaxInt
+
 // OfCluster returns the priority of a replacement, rollout or move. The most endangered clusters have rank 0. unreadySince is zero for a
 // cluster that is ready.
 func OfCluster(rank int, unreadySince, now time.Time) Priority {
 	since := cmp.Or(unreadySince, now)
-	if now.Sub(since) >= overdueAfter {
+	if now.Sub(since) >= overdueAfter && rank != Optional {
 		rank = min(rank, 0)
 	}
 	return Priority{rank, since}

@@ -4615,6 +4615,82 @@ spec:
                     description: Permanent is true if the data of a majority is gone,
                       so that the cluster cannot come back by itself.
                     type: boolean
+                  preparation:
+                    description: Preparation is the progress of restoring the data
+                      in advance. It is present after a permanent loss, until a recovery
+                      is requested.
+                    properties:
+                      message:
+                        description: Message describes the state.
+                        type: string
+                      provenSettings:
+                        description: ProvenSettings is true if that member uses the
+                          last known good configuration, status.template, instead
+                          of the spec.
+                        type: boolean
+                      state:
+                        description: State is Waiting, Running, Complete or Failed.
+                        enum:
+                        - Waiting
+                        - Running
+                        - Complete
+                        - Failed
+                        type: string
+                      successor:
+                        description: Successor is the first new member. A request
+                          moves it to status.recovery.
+                        properties:
+                          beside:
+                            description: Beside is the PVC that the member shares
+                              with the previous data. It is unset if the member has
+                              its own PVC.
+                            type: string
+                          grant:
+                            description: Grant permits the first start of etcd, in
+                              one Pod and on the volume with the restored data.
+                            properties:
+                              podUID:
+                                description: PodUID is the UID of the Pod that the
+                                  grant was used for.
+                                type: string
+                              state:
+                                description: State is Open or Used.
+                                type: string
+                              volumeUID:
+                                description: VolumeUID is the UID of the volume that
+                                  the grant is for; with medium Memory, the UID of
+                                  the Pod.
+                                type: string
+                            required:
+                            - state
+                            type: object
+                          ordinal:
+                            description: Ordinal is the number from which the member's
+                              name is derived.
+                            format: int64
+                            type: integer
+                          since:
+                            description: Since is when the operator chose the member.
+                            format: date-time
+                            type: string
+                          speculative:
+                            description: Speculative is true if the member copies
+                              the data before the previous members stop. It is replaced
+                              if the copy fails or is outdated.
+                            type: boolean
+                          tried:
+                            description: Tried are volumes that had too little free
+                              space.
+                            items:
+                              type: string
+                            type: array
+                        required:
+                        - ordinal
+                        - since
+                        type: object
+                    required:
+                    - state
+                    type: object
                   since:
                     description: Since is when the operator noticed the loss.
                     format: date-time
@@ -5210,6 +5286,11 @@ spec:
                         description: Since is when the operator chose the member.
                         format: date-time
                         type: string
+                      speculative:
+                        description: Speculative is true if the member copies the
+                          data before the previous members stop. It is replaced if
+                          the copy fails or is outdated.
+                        type: boolean
                       tried:
                         description: Tried are volumes that had too little free space.
                         items:

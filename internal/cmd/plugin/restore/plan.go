@@ -126,7 +126,7 @@ func (preview *recoveryPreview) text(p ui.Page) string {
 	}
 	switch data := preview.data; {
 	case data == nil:
-		out += p.Field("Source", preview.noSourceText(), ui.Red)
+		out += p.Field("Source", preview.noSourceText(), ui.Red) + preview.preparationText(p)
 	case data.Problem != "":
 		out += p.Field("Source", copyText(data), ui.Red)
 	default:
@@ -134,7 +134,7 @@ func (preview *recoveryPreview) text(p ui.Page) string {
 		if warning := preview.newerDataWarning(); warning != "" {
 			out += p.Field("Warning", warning, ui.Yellow)
 		}
-		out += preview.oldDataText(p) + p.Field("Clients", clientsText, ui.Plain) + preview.confirmationText(p)
+		out += preview.preparationText(p) + preview.oldDataText(p) + p.Field("Clients", clientsText, ui.Plain) + preview.confirmationText(p)
 	}
 	head := "Others"
 	for _, other := range preview.others() {
@@ -145,6 +145,20 @@ func (preview *recoveryPreview) text(p ui.Page) string {
 		out += p.Field("Note", note, ui.Plain)
 	}
 	return out
+}
+
+var preparationWords = map[v1alpha2.PreparationState]string{
+	v1alpha2.PreparationWaiting: "no", v1alpha2.PreparationRunning: "in progress", v1alpha2.PreparationComplete: "yes",
+	v1alpha2.PreparationFailed: "no, the recovery tries again",
+}
+
+// preparationText says how far the operator has restored the source in advance.
+func (preview *recoveryPreview) preparationText(p ui.Page) string {
+	loss := preview.cluster.Status.QuorumLoss
+	if loss == nil || loss.Preparation == nil || (loss.Data != nil && !preview.uses(loss.Data.Name)) {
+		return ""
+	}
+	return p.Field("Prepared", preparationWords[loss.Preparation.State]+": "+loss.Preparation.Message, ui.Plain)
 }
 
 func (preview *recoveryPreview) noSourceText() string {

@@ -1,0 +1,120 @@
+package observe
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"strconv"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+)
+
+// This file observes the Pods that inspect a volume, and send its data to the successor.
+
+// findInspectionPod adds the progress of these Pods to source.
+func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
+	if source.Restore == nil || source.Restore.Source.PVC == nil {
+		return
+	}
+	source.senderPod = ro.findPod(resource.InspectionPodName(ro.cluster, source.Name, source.InUse))
+	source.inspectionPod = cmp.Or(source.senderPod, ro.currentPreview(source))
+	if resource.HasSpeculativeSuccessor(ro.cluster) {
+		source.senderPod = ro.findPod(resource.SenderPodName(ro.cluster, source.Name))
+	}
+	source.setDelay(source.senderPod)
+	source.setDelay(source.inspectionPod)
+	if source.inspectionPod != nil && source.Kind == plan.OnVolume {
+		source.setInspection(source.inspectionPod)
+	}
+	ro.setSender(source)
+}
+
+// currentPreview returns the inspection Pod from before the request, unless another inspection may have another result. It never counts
+// once the volume's member has stopped.
+func (ro *RecoveryObserver) currentPreview(source *RecoverySource) *corev1.Pod {
+	r := resource.ActiveRecovery(ro.cluster)
+	pod := ro.findPod(resource.PreviewPodName(ro.cluster, source.Name))
+	if r == nil || pod == nil || !source.InUse {
+		return nil
+	}
+	report, isOver := inspectionOf(pod)
+	m := findMember(ro.membersAndSpares, source.Member)
+	switch {
+	case !isOver && r.StartedAt.Sub(pod.CreationTimestamp.Time) < time.Minute: // an older Pod may be stuck
+		return pod
+	case report.Succeeded && m != nil && cmp.Or(m.Probe.Status, m.survivorStatus) != nil: // the volume is still reachable
+		return pod
+	case isOver && !report.Succeeded && r.Data != nil && r.Data.Name != source.Name: // the user has confirmed other data
+		return pod
+	}
+	return nil
+}
+
+func (s *RecoverySource) setDelay(pod *corev1.Pod) {
+	if pod == nil || resource.HasEnded(pod) {
+		return
+	}
+	if why := podDelay(pod, resource.LastInspectionContainer(pod)); why != "" {
+		s.Why = ": " + why
+	}
+}
+
+func (ro *RecoveryObserver) setSender(source *RecoverySource) {
+	source.Sender = plan.NoSender
+	pod := source.senderPod
+	if pod == nil {
+		return
+	}
+	source.Sender = plan.SenderStarting
+	if kube.ResultOf(pod, resource.SenderContainer).State != kube.Running || pod.Status.PodIP == "" || pod.DeletionTimestamp != nil {
+		return
+	}
+	source.Sender = plan.SenderReady
+	source.Address = task.Sender{
+		Name: pod.Name, Address: net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resource.PeerPort)), Source: source.Name,
+		InUse: source.InUse && !resource.HasSpeculativeSuccessor(ro.cluster),
+	}
+	if to := ro.SuccessorPod(); to != nil && resource.SenderOf(to) == source.Address {
+		source.Sender = plan.SenderKnown
+	}
+}
+
+func (s *RecoverySource) setInspection(pod *corev1.Pod) {
+	switch report, ok := inspectionOf(pod); {
+	case !ok:
+		s.State = plan.Reading
+	case report.Member == nil:
+		s.reject(OneLine(fmt.Sprintf("%s: %s", report.Reason, report.Message)))
+	default:
+		m := report.Member
+		s.State = plan.Read
+		s.ClusterID = m.ClusterID
+		s.Term = m.Term
+		s.Index = m.Index
+		s.Revision = max(s.Revision, m.Revision)
+		s.Bytes = max(s.Bytes, m.Bytes)
+		s.LogBytes = m.LogBytes
+	}
+}
+
+// inspectionOf returns the report of an inspection Pod, and false if there is none yet.
+func inspectionOf(pod *corev1.Pod) (task.Report, bool) {
+	agent := kube.ResultOf(pod, resource.AgentContainer)
+	report := task.ParseReport(agent.Exit.Message)
+	return report, agent.State == kube.Ended && report.Reason != task.Interrupted
+}
+
+// podDelay returns what keeps a container from starting, or an empty string.
+func podDelay(pod *corev1.Pod, container string) string {
+	why := cmp.Or(OneLine(kube.Unscheduled(pod)), waitingReason(kube.ResultOf(pod, container)))
+	if why == "" && pod.Spec.NodeName != "" && pod.Status.PodIP == "" {
+		return "the Pod " + pod.Name + " waits for its volumes or its network on the node " + pod.Spec.NodeName
+	}
+	return why
+}
