@@ -161,7 +161,7 @@ func (s *snapshotBench) newContainer(name, image string, command ...string) core
 		VolumeMounts: []corev1.VolumeMount{{Name: "scratch", MountPath: scratchDir}, {Name: "data", MountPath: dataDir}},
 		Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{
 			corev1.ResourceCPU: resource.MustParse("100m"), corev1.ResourceMemory: resource.MustParse("64Mi"),
-		}},
+		}, Limits: s.cluster.Spec.Resources.Limits},
 	}
 }
 

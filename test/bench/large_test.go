@@ -57,8 +57,10 @@ func TestLargeDatabase(t *testing.T) {
 		{"heal", p.heal},
 		{"upgrade", p.upgrade},
 		{"snapshot", func() { p.store.takeSnapshot(p.store.bucket.Location("", false)) }},
+		{"save-by-hand", func() { p.store.saveByHand("upload", p.store.storeArgs()...) }},
+		{"load-by-hand", func() { p.store.restoreByHand() }},
 		{"restore", p.restore},
-		{"recover", p.recover},
+		{"recover", p.loseAndRecover},
 	} {
 		if only == "" || strings.Contains(only, o.name) {
 			p.measure(o.name, o.run)
@@ -88,6 +90,8 @@ func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
 	p.writeAged(megabytes)
 	store := &snapshotBench{benchCluster: p}
 	store.prepareStore()
+	store.installPlain()
+	p.must(p.Create(t.Context(), store.newPVC("backups", mebibytes(1)))) // saveByHand mounts it
 	return &largeCluster{sickCluster: p.withServiceClients(), store: store, line: watchTimeline(t, b, c.Namespace)}
 }
 
@@ -231,16 +235,17 @@ func (p *largeCluster) restore() {
 	p.awaitNewCluster(before)
 }
 
-// recover includes the time in which the operator finds the loss, and reads the volumes.
-func (p *largeCluster) recover() {
-	before := p.refresh().Status.ClusterID
+// loseAndRecover includes the time in which the operator finds the loss, and prepares the recovery.
+func (p *largeCluster) loseAndRecover() {
 	p.loseQuorum()
-	p.request(v1alpha2.RecoverySpec{Token: p.refresh().Status.QuorumLoss.Token})
-	p.awaitNewCluster(before)
+	p.awaitPrepared()
+	requested := time.Now()
+	p.recover()
+	fmt.Printf("recover: %.1f s after the request\n", time.Since(requested).Seconds())
 }
 
 // awaitNewCluster waits until the first member serves. Each further one takes as long as the operation "add".
-func (p *largeCluster) awaitNewCluster(before string) {
+func (p *benchCluster) awaitNewCluster(before string) {
 	p.await("the new cluster", func() bool {
 		status := p.refresh().Status
 		return status.ClusterID != before && meta.IsStatusConditionTrue(status.Conditions, v1alpha2.ConditionAvailable)

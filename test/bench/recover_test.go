@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -24,34 +23,57 @@ func TestRecovery(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	serving := &harmCase{name: "until writes are accepted", goal: "15 s; with 2 GB, twice the time by hand"}
-	byHand := &harmCase{name: "by hand, without Kubernetes"}
-	whole := &harmCase{name: "until all members are ready"}
+	create, byHand := &harmCase{name: "create the cluster"}, &harmCase{name: "by hand, without Kubernetes"}
+	atOnce := &harmCase{name: "requested at once", goal: "20 s; with 2 GB, twice the time by hand"}
+	preparation := &harmCase{name: "the preparation"}
+	prepared := &harmCase{name: "requested after it", goal: "twice the creation; with 2 GB, 20 s"}
+	whole := &harmCase{name: "from the first write until all are ready"}
+	began := time.Now()
 	p := newEmptyCluster(t, b, v1alpha2.StorageMediumDefault, megabytes)
+	create.record(time.Since(began))
 	p.writeAged(megabytes)
 	line := watchTimeline(t, b, p.cluster.Namespace)
+	measure := func(h *harmCase, run func()) {
+		began, read := time.Now(), p.megabytesRead()
+		run()
+		h.record(time.Since(began))
+		fmt.Printf("%s: %d MB read\n", h.name, p.megabytesRead()-read)
+		line.show(began)
+	}
+	awaitWhole := func() { p.await(whole.name, p.ready) }
 	for range count {
 		survivor := p.refresh().Status.Members[2].Name
 		p.loseQuorum()
-		readBefore := p.megabytesRead()
+		measure(preparation, p.awaitPrepared)
+		read := p.megabytesRead()
 		byHand.record(p.recoverByHand(survivor))
-		readBetween := p.megabytesRead()
-		began := time.Now()
-		p.request(v1alpha2.RecoverySpec{Token: p.refresh().Status.QuorumLoss.Token})
-		p.await(serving.name, func() bool {
-			r := p.refresh().Status.Recovery
-			return r != nil && r.ServingSince != nil && r.ServingSince.After(began.Add(-time.Second)) &&
-				meta.IsStatusConditionTrue(p.cluster.Status.Conditions, v1alpha2.ConditionAvailable)
-		})
-		p.writeData(0)
-		serving.record(time.Since(began))
-		fmt.Printf("MB read: %d by hand, %d by the recovery\n", readBetween-readBefore, p.megabytesRead()-readBetween)
-		p.await(whole.name, p.ready)
-		whole.record(time.Since(began))
-		line.show(began)
+		fmt.Printf("%s: %d MB read\n", byHand.name, p.megabytesRead()-read)
+		measure(prepared, p.recover)
+		measure(whole, awaitWhole)
+		p.loseQuorum()
+		measure(atOnce, p.recover)
+		measure(whole, awaitWhole)
 	}
-	fmt.Printf("\n%d rounds, %d MB of data; seconds since the recovery was requested\n\n", count, megabytes)
-	printTable("RECOVERY", []*harmCase{byHand, serving, whole})
+	fmt.Printf("\n%d rounds, %d MB of data; seconds\n\n", count, megabytes)
+	printTable("RECOVERY", []*harmCase{create, byHand, atOnce, preparation, prepared, whole})
+}
+
+func (p *benchCluster) awaitPrepared() {
+	p.await("the preparation", func() bool {
+		preparation := resource.PreparationOf(&p.refresh().Status)
+		if preparation.State == v1alpha2.PreparationFailed {
+			p.t.Fatal(preparation.Message)
+		}
+		return preparation.State == v1alpha2.PreparationComplete
+	})
+}
+
+// recover requests a recovery, and returns after the first write.
+func (p *benchCluster) recover() {
+	before := p.refresh().Status
+	p.request(v1alpha2.RecoverySpec{Token: before.QuorumLoss.Token})
+	p.awaitNewCluster(before.ClusterID)
+	p.writeData(0)
 }
 
 // TestRestoreInPlace takes a cluster back to a snapshot in S3 while a client writes. BENCH_DATA_MB is the size of the data.
