@@ -156,10 +156,13 @@ type promise struct {
 // consent agrees to the recovery that the status offers after loseQuorum.
 func (r *randomHistory) consent() {
 	loss := r.status().QuorumLoss
-	if loss == nil || r.status().ClusterID != r.lostClusterID || !r.acceptLoss() || (r.promise != nil && r.promise.token == loss.Token) {
+	if loss == nil || r.status().ClusterID != r.lostClusterID || r.awaitsPreparation(loss) {
 		return
 	}
-	r.logf("the recovery from %s is accepted", loss.Data.Name)
+	if !r.acceptLoss() || (r.promise != nil && r.promise.token == loss.Token) {
+		return
+	}
+	r.logf("the recovery from %s is accepted; its preparation is %q", loss.Data.Name, r.preparation().State)
 	r.promise = &promise{token: loss.Token}
 	var reachable []string
 	for _, p := range r.kubelet.processes {
@@ -168,6 +171,11 @@ func (r *randomHistory) consent() {
 		}
 	}
 	r.promise.writes = slices.DeleteFunc(slices.Clone(r.writer.acked), func(key string) bool { return !slices.Contains(reachable, key) })
+}
+
+// awaitsPreparation lets half of the histories consent late. The wait is limited, because some sources are never prepared.
+func (r *randomHistory) awaitsPreparation(loss *v1alpha2.QuorumLossStatus) bool {
+	return r.seed%2 == 1 && !isPrepared(r.world) && r.clock.Since(loss.Since.Time) < 2*time.Minute
 }
 
 func (r *randomHistory) checkPromise() {
