@@ -33,6 +33,11 @@ func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 		source.setInspection(source.inspectionPod)
 	}
 	ro.setSender(source)
+	awaited := source.senderPod
+	if source.State == plan.Reading {
+		awaited = source.inspectionPod
+	}
+	source.IsNodeFull = awaited != nil && shortageOf(awaited) == plan.LacksNodeCapacity
 }
 
 // currentPreview returns the inspection Pod from before the request, unless another inspection may have another result. It never counts

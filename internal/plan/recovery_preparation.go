@@ -61,6 +61,8 @@ func decidePreparation(c Cluster) (Preparation, Decision) {
 		return Preparation{}, Decision{}
 	case r.Preparation.State == PreparationFailed:
 		return r.Preparation, Decision{}
+	case c.Disabled && r.Successor.State != SuccessorVerified:
+		return Preparation{PreparationWaiting, "reconciliation is disabled", true}, Decision{}
 	case needsRoom:
 		return Preparation{State: PreparationWaiting, Message: hindered.Name + " needs a node or quota first"}, Decision{}
 	}
@@ -140,6 +142,14 @@ func whySpeculationFailed(c Cluster) string {
 		return "the members have stopped before " + n.Name + " was ready"
 	}
 	return ""
+}
+
+// lacksRoomForSpeculation reports whether a recovery with a speculative successor waits for room on the node of s. An ordinary successor
+// needs one Pod less there, because the inspection Pod is also its sender.
+func (c Cluster) lacksRoomForSpeculation(s DataSource) bool {
+	n := c.Recovery.Successor
+	isAwaited := (s.State == Reading && !c.maySkip(s)) || (s.State == Read && n.State < SuccessorRestoring)
+	return n.Speculative && s.IsNodeFull && isAwaited
 }
 
 // hasStaleCopy reports whether the copy of a speculative successor may differ from the volume source. While that is in use, it was

@@ -61,6 +61,7 @@ type DataSource struct {
 	Why          string // why it cannot be used, or what its Pod waits for
 
 	LacksSELinuxLevel bool // its member runs, and may crash when another Pod mounts the volume
+	IsNodeFull        bool // there is no room for the Pod that inspects it or, after that, for the Pod that sends it
 
 	CurrentAt   time.Time // when it last had every acknowledged write; zero if that is unknown
 	Revision    int64     // its newest revision, or a slightly higher estimate; 0 if that is unknown

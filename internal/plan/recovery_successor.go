@@ -95,6 +95,10 @@ func (n Successor) After(s ContainerFailure) Successor {
 // verified, or lacks only the data of a volume that is still in use.
 func prepareSuccessor(c Cluster) (DataSource, Decision, bool) {
 	source, d, ok := chooseSource(c)
+	if i := slices.IndexFunc(c.Recovery.Sources, c.lacksRoomForSpeculation); i >= 0 {
+		d, ok = takeStep(NameSuccessor{}, reasons.Recovering,
+			"retrying with another new member: the node of "+c.Recovery.Sources[i].Name+" has no room for another Pod")
+	}
 	stages := []func(Cluster, DataSource) (Decision, bool){orOtherSettings(ensureUsableSuccessor), createSuccessor, awaitSuccessorData}
 	for _, next := range stages {
 		if !ok {

@@ -155,3 +155,21 @@ func TestPreparationWithoutAFreeDiskLeavesTheSurvivorAlone(t *testing.T) {
 	w.acceptLoss()
 	w.verifyRecovery()
 }
+
+// The volume of a silent survivor is inspected again after the request. That Pod and the sender compete for the last place on its node.
+func TestRecoveryNeedsRoomForOnlyOnePodBesideTheSurvivor(t *testing.T) {
+	for name, delay := range map[string]time.Duration{"at once": 0, "prepared": time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			x := newSequence(t, zonalFirstConsumer)
+			x.startThree()
+			acked := x.loseMajority()
+			for _, p := range x.kubelet.processes {
+				x.etcd.Hide(p.url, true)
+			}
+			x.kubelet.room = 2
+			x.runFor(delay)
+			x.waitFor("a recovery is offered", x.acceptLoss)
+			x.requireRecovered(acked)
+		})
+	}
+}
