@@ -45,20 +45,24 @@ func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 func (ro *RecoveryObserver) currentPreview(source *RecoverySource) *corev1.Pod {
 	r := resource.ActiveRecovery(ro.cluster)
 	pod := ro.findPod(resource.PreviewPodName(ro.cluster, source.Name))
-	if r == nil || pod == nil || !source.InUse {
+	m := findMember(ro.membersAndSpares, source.Member)
+	if r == nil || pod == nil || m == nil || !source.InUse {
 		return nil
 	}
 	report, isOver := inspectionOf(pod)
-	m := findMember(ro.membersAndSpares, source.Member)
+	var isCurrent bool
 	switch {
-	case !isOver && r.StartedAt.Sub(pod.CreationTimestamp.Time) < time.Minute: // an older Pod may be stuck
-		return pod
-	case report.Succeeded && m != nil && cmp.Or(m.Probe.Status, m.survivorStatus) != nil: // the volume is still reachable
-		return pod
-	case isOver && !report.Succeeded && r.Data != nil && r.Data.Name != source.Name: // the user has confirmed other data
-		return pod
+	case !isOver: // an older Pod may be stuck
+		isCurrent = r.StartedAt.Sub(pod.CreationTimestamp.Time) < time.Minute
+	case report.Succeeded: // the volume must still be reachable
+		isCurrent = cmp.Or(m.Probe.Status, m.survivorStatus) != nil
+	default: // the user has confirmed other data; an unreadable spare does not pause, so it would never be read again
+		isCurrent = r.Data != nil && r.Data.Name != source.Name && !resource.IsSpare(m.Object)
 	}
-	return nil
+	if !isCurrent {
+		return nil
+	}
+	return pod
 }
 
 func (s *RecoverySource) setDelay(pod *corev1.Pod) {
