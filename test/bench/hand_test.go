@@ -114,25 +114,35 @@ func (p *benchCluster) recoverByHand(member string) time.Duration {
 // restoreLocally fetches a file, runs etcdutl with these flags, and then etcd. It returns the time until etcd serves.
 func (p *benchCluster) restoreLocally(fetch func(file string) *exec.Cmd, flags ...string) time.Duration {
 	p.t.Helper()
-	const address = "127.0.0.1:24379"
 	dir, err := os.MkdirTemp(p.t.TempDir(), "")
 	p.must(err)
 	defer os.RemoveAll(dir) // also frees the page cache for the next round
 	file, data := filepath.Join(dir, "snapshot.db"), "--data-dir="+filepath.Join(dir, "data")
-	tools := filepath.Join(filepath.Dir(p.Kubeconfig()), "bin", "etcd-v"+etcdVersion)
 	began := time.Now()
 	restore := append([]string{"snapshot", "restore", file, data, revisionBump, "--mark-compacted"}, flags...)
-	for _, step := range []*exec.Cmd{fetch(file), exec.CommandContext(p.t.Context(), filepath.Join(tools, "etcdutl"), restore...)} {
+	for _, step := range []*exec.Cmd{fetch(file), exec.CommandContext(p.t.Context(), p.program("etcdutl"), restore...)} {
 		if out, err := step.CombinedOutput(); err != nil {
 			p.t.Fatalf("%s: %v: %s", step, err, out)
 		}
 	}
-	etcd := exec.CommandContext(p.t.Context(), filepath.Join(tools, "etcd"), data,
-		"--listen-client-urls=http://"+address, "--advertise-client-urls=http://"+address, "--listen-peer-urls=http://127.0.0.1:24380")
-	p.must(etcd.Start())
-	defer func() { _ = errors.Join(etcd.Process.Kill(), etcd.Wait()) }()
-	p.awaitServing(address)
+	defer p.startLocally(data)()
 	return time.Since(began)
+}
+
+const localAddress = "127.0.0.1:24379"
+
+// startLocally starts etcd on this machine, and waits until it serves.
+func (p *benchCluster) startLocally(flags ...string) (stop func()) {
+	p.t.Helper()
+	etcd := exec.CommandContext(p.t.Context(), p.program("etcd"), append(flags, "--listen-client-urls=http://"+localAddress,
+		"--advertise-client-urls=http://"+localAddress, "--listen-peer-urls=http://127.0.0.1:24380")...)
+	p.must(etcd.Start())
+	p.awaitServing(localAddress)
+	return func() { _ = errors.Join(etcd.Process.Kill(), etcd.Wait()) }
+}
+
+func (p *benchCluster) program(name string) string {
+	return filepath.Join(filepath.Dir(p.Kubeconfig()), "bin", "etcd-v"+etcdVersion, name)
 }
 
 // awaitServing waits until etcd answers a linearizable read.
@@ -156,7 +166,7 @@ const scratchDir, dataDir = "/scratch", "/var/lib/etcd"
 
 func (s *snapshotBench) newContainer(name, image string, command ...string) corev1.Container {
 	return corev1.Container{
-		Name: name, Image: image, Command: command, SecurityContext: s.pod(s.follower()).Spec.Containers[0].SecurityContext,
+		Name: name, Image: image, Command: command, SecurityContext: s.pod(s.leader()).Spec.Containers[0].SecurityContext,
 		EnvFrom:      []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "s3"}}}},
 		VolumeMounts: []corev1.VolumeMount{{Name: "scratch", MountPath: scratchDir}, {Name: "data", MountPath: dataDir}},
 		Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{
@@ -169,7 +179,7 @@ func (s *snapshotBench) newPod(name, claim string, first []corev1.Container, the
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.cluster.Namespace, Name: name},
 		Spec: corev1.PodSpec{
-			SecurityContext: s.pod(s.follower()).Spec.SecurityContext, InitContainers: first, Containers: []corev1.Container{then},
+			SecurityContext: s.pod(s.leader()).Spec.SecurityContext, InitContainers: first, Containers: []corev1.Container{then},
 			Volumes: []corev1.Volume{
 				{Name: "scratch", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
 				{Name: "data", VolumeSource: corev1.VolumeSource{

@@ -23,7 +23,6 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
@@ -57,10 +56,9 @@ func TestLargeDatabase(t *testing.T) {
 		{"heal", p.heal},
 		{"upgrade", p.upgrade},
 		{"snapshot", func() { p.store.takeSnapshot(p.store.bucket.Location("", false)) }},
-		{"save-by-hand", func() { p.store.saveByHand("upload", p.store.storeArgs()...) }},
-		{"load-by-hand", func() { p.store.restoreByHand() }},
-		{"restore", p.restore},
 		{"recover", p.loseAndRecover},
+		{"restore", p.store.restoreAged},
+		{"by-hand", func() { p.store.restoreByHand() }},
 	} {
 		if only == "" || strings.Contains(only, o.name) {
 			p.measure(o.name, o.run)
@@ -83,16 +81,14 @@ func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
 		QuotaBackendBytes:      new(min(2*int64(megabytes)<<20, 8<<30)),
 		SnapshotCatchUpEntries: new(10 * int64(megabytes)), // more than the writes during a start, as the manual advises
 	}
-	c.Spec.Resources = withLessMemoryThan(megabytes)
 	p := &benchCluster{t: t, Bed: b, cluster: c}
 	p.must(p.Create(t.Context(), c))
 	p.await("ready", p.ready)
-	p.writeAged(megabytes)
-	store := &snapshotBench{benchCluster: p}
-	store.prepareStore()
-	store.installPlain()
-	p.must(p.Create(t.Context(), store.newPVC("backups", mebibytes(1)))) // saveByHand mounts it
-	return &largeCluster{sickCluster: p.withServiceClients(), store: store, line: watchTimeline(t, b, c.Namespace)}
+	large := &largeCluster{sickCluster: &sickCluster{benchCluster: p}, store: &snapshotBench{benchCluster: p}}
+	large.store.writeAged(megabytes)
+	large.roll(func(o *v1alpha2.EtcdCluster) { o.Spec.Resources = withLessMemoryThan(megabytes) })
+	large.sickCluster, large.line = p.withServiceClients(), watchTimeline(t, b, c.Namespace)
+	return large
 }
 
 func mebibytes(n int) apiresource.Quantity {
@@ -222,23 +218,11 @@ func (p *largeCluster) heal() {
 	p.await("the replacement", func() bool { return p.isGone(victim) && p.ready() })
 }
 
-// restore takes the cluster back to the snapshot.
-func (p *largeCluster) restore() {
-	if p.store.last == nil {
-		p.t.Fatal("a restore needs the operation snapshot")
-	}
-	before := p.refresh().Status.ClusterID
-	p.request(v1alpha2.RecoverySpec{
-		Token:       resource.RecoveryToken(resource.RestoreToken, p.cluster.UID, time.Now().Unix()),
-		SnapshotRef: &corev1.LocalObjectReference{Name: p.store.last.Name},
-	})
-	p.awaitNewCluster(before)
-}
-
-// loseAndRecover includes the time in which the operator finds the loss, and prepares the recovery.
+// loseAndRecover includes the time in which the operator finds the loss, and prepares the recovery. It leaves a single member.
 func (p *largeCluster) loseAndRecover() {
 	p.loseQuorum()
 	p.awaitPrepared()
+	p.change(func(o *v1alpha2.EtcdCluster) { o.Spec.Replicas = new(int32(1)) })
 	requested := time.Now()
 	p.recover()
 	fmt.Printf("recover: %.1f s after the request\n", time.Since(requested).Seconds())

@@ -31,7 +31,7 @@ func TestRecovery(t *testing.T) {
 	began := time.Now()
 	p := newEmptyCluster(t, b, v1alpha2.StorageMediumDefault, megabytes)
 	create.record(time.Since(began))
-	p.writeAged(megabytes)
+	(&snapshotBench{benchCluster: p}).writeAged(megabytes)
 	line := watchTimeline(t, b, p.cluster.Namespace)
 	measure := func(h *harmCase, run func()) {
 		began, read := time.Now(), p.megabytesRead()
@@ -42,6 +42,7 @@ func TestRecovery(t *testing.T) {
 	}
 	awaitWhole := func() { p.await(whole.name, p.ready) }
 	for range count {
+		awaitWhole()
 		survivor := p.refresh().Status.Members[2].Name
 		p.loseQuorum()
 		measure(preparation, p.awaitPrepared)
@@ -52,7 +53,6 @@ func TestRecovery(t *testing.T) {
 		measure(whole, awaitWhole)
 		p.loseQuorum()
 		measure(atOnce, p.recover)
-		measure(whole, awaitWhole)
 	}
 	fmt.Printf("\n%d rounds, %d MB of data; seconds\n\n", count, megabytes)
 	printTable("RECOVERY", []*harmCase{create, byHand, atOnce, preparation, prepared, whole})
@@ -86,7 +86,6 @@ func TestRestoreInPlace(t *testing.T) {
 	gap, whole := &harmCase{name: "longest time without a write", goal: "10 s with 1 GB"}, &harmCase{name: "until all members are ready"}
 	s := &snapshotBench{benchCluster: newEmptyCluster(t, b, v1alpha2.StorageMediumDefault, megabytes)}
 	s.writeAged(megabytes)
-	s.prepareStore()
 	s.takeSnapshot(s.bucket.Location("", false))
 	for range count {
 		w, began, before := s.startWriterWith(s.followEndpoints), time.Now(), s.refresh().Status.ClusterID
