@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
@@ -70,7 +71,7 @@ func packFile(archive *tar.Writer, dir, name string) error {
 		return err
 	}
 	defer file.Close()
-	before, err := readMetaPages(file)
+	before, err := awaitLastCommit(file)
 	if err != nil {
 		return err
 	}
@@ -88,6 +89,26 @@ func packFile(archive *tar.Writer, dir, name string) error {
 		return cmp.Or(err, fmt.Errorf("%s has changed during the copy", name))
 	}
 	return nil
+}
+
+// awaitLastCommit returns the meta pages once they stop changing. A compaction continues without a quorum, and would spoil a long copy.
+func awaitLastCommit(file *os.File) ([]byte, error) {
+	const (
+		interval, timeout = 500 * time.Millisecond, time.Minute
+		quickCopyBytes    = 128 << 20
+	)
+	pages, err := readMetaPages(file)
+	if info, statErr := file.Stat(); statErr != nil || info.Size() < quickCopyBytes {
+		return pages, errors.Join(err, statErr)
+	}
+	for range timeout / interval {
+		time.Sleep(interval)
+		before := pages
+		if pages, err = readMetaPages(file); err != nil || bytes.Equal(before, pages) {
+			break
+		}
+	}
+	return pages, err
 }
 
 // readMetaPages returns the beginning of a file. In a database, each commit writes its transaction ID to one of the first two pages. Until

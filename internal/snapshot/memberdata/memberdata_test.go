@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -269,4 +271,30 @@ func TestPackFailsIfTheDatabaseCommitsMeanwhile(t *testing.T) {
 			t.Errorf("with commit %t, the stream ends with %v", commits, err)
 		}
 	}
+}
+
+func TestPackOfALargeDatabaseWaitsForTheEndOfACompaction(t *testing.T) {
+	dir := writeLog(t, 2, 2)
+	synctest.Test(t, func(t *testing.T) {
+		db, err := bbolt.Open(DatabasePath(dir), 0o600, &bbolt.Options{NoSync: true, NoGrowSync: true})
+		if err := errors.Join(err, os.Truncate(DatabasePath(dir), 128<<20)); err != nil {
+			t.Fatal(err)
+		}
+		defer db.Close()
+		data := Pack(dir)
+		packed := make(chan error, 1)
+		go func() {
+			_, err := io.Copy(io.Discard, data)
+			packed <- err
+		}()
+		for range 20 {
+			time.Sleep(110 * time.Millisecond)
+			if err := db.Update(func(*bbolt.Tx) error { return nil }); err != nil || len(packed) > 0 {
+				t.Fatalf("the copy has ended before the last commit: %v", err)
+			}
+		}
+		if err := <-packed; err != nil {
+			t.Error(err)
+		}
+	})
 }
