@@ -209,7 +209,7 @@ func (r *recoverOptions) destroyMajority(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("list the members of the copy: %w", err)
 	}
-	for _, m := range members.Items[:quorum.Size(len(members.Items))] {
+	for _, m := range members.Items[:quorum.Tolerance(len(members.Items))+1] { // of two members, one must survive
 		pvc := &corev1.PersistentVolumeClaim{}
 		if err := r.annotate(ctx, pvc, resource.PVCNameOf(&m), v1alpha2.AnnotationAllowDeletion, "true"); err != nil {
 			return err
