@@ -171,7 +171,8 @@ func TestAnInterruptedRecoveryAppliesWritesThatOnlyTheWALHasOnce(t *testing.T) {
 
 		snapDir := filepath.Join(filepath.Dir(s.launcher.Volume.Marker), "fetched")
 		at := v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{SubPath: "data"}}
-		s.must(w.agent.copyMember(t.Context(), task.Task{Location: at, MemberData: true, File: s.from.File, SnapDir: snapDir}))
+		_, copyErr := w.agent.copyMember(t.Context(), task.Task{Location: at, MemberData: true, File: s.from.File, SnapDir: snapDir})
+		s.must(copyErr)
 		s.restore(filepath.Join(snapDir, "db"), interruptedAgent)
 		s.Expect(database.Inspect(memberdata.DatabasePath(s.launcher.Volume.DataDir))).To(gomega.HaveField("Revision", int64(1051)))
 	}

@@ -46,6 +46,7 @@ func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (er
 	for _, source := range s.recovery.Sources {
 		s.Recovery().findInspectionPod(source)
 	}
+	s.Recovery().addPreparedCopy()
 	if apierrors.IsForbidden(err) { // a user of the plugin may not read snapshots
 		return nil
 	}
@@ -125,6 +126,35 @@ func (ro *RecoveryObserver) addMemberData() {
 	if last != nil && !hasVoter && slices.Contains(ro.setAside, findNamed(ro.pvcs, last.Name)) {
 		ro.addVolume(last.Name, last.Name, "")
 	}
+}
+
+// addPreparedCopy adds the volume of a speculative successor whose source is lost, because it may have the last copy. No WAL is left to
+// show how current that is. So it is a source with its own name, and a recovery uses it only if the user has confirmed that name.
+func (ro *RecoveryObserver) addPreparedCopy() {
+	pod := ro.SuccessorPod()
+	if !resource.HasSpeculativeSuccessor(ro.cluster) || !isRunning(pod) {
+		return
+	}
+	data := fetchedCopy(pod)
+	data.Name = resource.PVCName(pod.Name)
+	data.State = plan.Read
+	isOriginal := func(s *RecoverySource) bool {
+		return s.Name == resource.SenderOf(pod).Source && !ro.looksLost(s)
+	}
+	counts := !slices.ContainsFunc(ro.Sources, isOriginal)
+	if r := resource.ActiveRecovery(ro.cluster); r != nil {
+		counts = !resource.IsIrreversible(r) && ro.confirmedData().Name == data.Name
+	}
+	if pvc := ro.SuccessorPVC(); counts && data.Index > 0 && pvc != nil {
+		ro.successor.isSource = true
+		ro.addSource(data.Name, data.Kind, resource.RestoreMemberData(pvc.Name, resource.DirectoryOf(pvc))).DataSource = data
+	}
+}
+
+func (ro *RecoveryObserver) looksLost(s *RecoverySource) bool {
+	m := findMember(ro.membersAndSpares, s.Member)
+	hasFailed := m != nil && m.Object.Status.Failure != nil
+	return s.State == plan.Unreadable || (s.State != plan.Read && hasFailed)
 }
 
 // mightHaveData reports whether m is a possible data source. A bound PVC is enough, because the evidence that etcd has started may have

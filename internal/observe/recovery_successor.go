@@ -28,6 +28,7 @@ import (
 type successorState struct {
 	missingMount string // a certificate that its Pod needs
 	isNodeDown   bool
+	isSource     bool   // see addPreparedCopy
 	progress     string // of its fetch
 }
 
@@ -112,7 +113,8 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 		n.Problem = "the new member " + n.Name + " has lost its " + lost
 	case pod != nil:
 		n.Source, n.Outdated = ro.compareSuccessorPod(pod, m)
-		n.Outdated = n.Outdated || ro.hasOutdatedImage(pod, m) || (n.Speculative && ro.hasOutdatedSnapshot(pod))
+		hasOutdatedInput := ro.hasOutdatedImage(pod, m) || (n.Speculative && ro.hasOutdatedSnapshot(pod))
+		n.Outdated = n.Outdated || (hasOutdatedInput && !ro.successor.isSource)
 		n.Copy = fetchedCopy(pod)
 		n.State = plan.SuccessorHasPod
 		if record.Grant != nil {
@@ -169,6 +171,9 @@ func (ro *RecoveryObserver) compareSuccessorPod(pod *corev1.Pod, wanted *v1alpha
 	p, ok := resource.SuccessorPlanOf(pod)
 	if !ok {
 		return "", true
+	}
+	if ro.successor.isSource { // another successor would have no data
+		return resource.PVCName(pod.Name), !p.Describes(wanted)
 	}
 	if sender := resource.SenderOf(pod); p.Source == "" && !sender.InUse {
 		p.Source = sender.Source

@@ -222,7 +222,7 @@ func prepareRecovery(c Cluster) (Decision, bool) {
 	return d, ok
 }
 
-// keepVolumesAttached starts a Pod on each volume that is read again after its member has stopped. Attaching it anew can take a minute.
+// keepVolumesAttached starts a Pod on each volume that is read again after its member has stopped. Attaching it again can take a minute.
 func keepVolumesAttached(c Cluster) (Decision, bool) {
 	for _, s := range c.Recovery.Sources {
 		d, ok := startSender(c, s)

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Once the quorum is gone for good, no member commits an entry. So a successor can restore the data while the user still decides. For
+// After a permanent loss of quorum, no member commits an entry. So a successor can restore the data while the user still decides. For
 // example, b and c have lost their volumes, and the WAL of a ends at index 700:
 //
 //	no request   d copies the data of a, which keeps running. d restores it, and reports that its copy ended at 700.
@@ -47,7 +47,7 @@ func PreparationAfter(c Cluster, d Decision) Preparation {
 func prepareInAdvance(c Cluster) (Decision, bool) {
 	_, d := decidePreparation(c)
 	d.Reason = reasons.QuorumLost
-	d.Message = "the quorum is lost; preparing for kubectl etcd recover: " + d.Message
+	d.Message = "preparing for a recovery: " + d.Message
 	isRecorded := c.Recovery.Preparation.State != "" // an older CRD would drop the successor from the status
 	return d, d.isStep() && isRecorded
 }
@@ -78,13 +78,11 @@ func (c Cluster) needsRoomOfSuccessor(m Member) bool {
 
 // preparationObstacle returns why source is not restored now, or an empty string.
 func preparationObstacle(c Cluster, source DataSource) string {
-	r := c.Recovery
-	n := r.Successor
-	mightBeNewer := func(s DataSource) bool { return s.State == Reading && s.ReadingFor < readingTimeout && !c.maySkip(s) }
-	isCopied := func(s DataSource) bool { return s.Name == n.Source && s.State != Unreadable }
+	mightBeNewer := func(s DataSource) bool {
+		isAwaited := s.State == Reading && s.ReadingFor < readingTimeout && !c.maySkip(s)
+		return isAwaited || (s.isPending() && s.Name == c.Recovery.Successor.Source)
+	}
 	switch {
-	case n.State == SuccessorVerified && !slices.ContainsFunc(r.Sources, isCopied) && n.Copy.isNewerThan(source):
-		return n.Source + " can no longer be read; the volume of " + n.Name + " has a copy of it, which a recovery deletes"
 	case source.Name == "":
 		return "no copy of the data can be used"
 	case source.Kind == InArchive, source.Kind == InMember: // no WAL could show later that the copy is still current
@@ -92,8 +90,8 @@ func preparationObstacle(c Cluster, source DataSource) string {
 	case source.LacksSELinuxLevel:
 		return source.Member + " has no SELinux level, so its volume is read only after the request"
 	case source.isPending():
-		return "reading " + source.Name + source.Why
-	case slices.ContainsFunc(r.Sources, mightBeNewer):
+		return cmp.Or(c.refusalOf(ReadData{source.Name}), "reading "+source.Name+source.Why)
+	case slices.ContainsFunc(c.Recovery.Sources, mightBeNewer):
 		return "reading the remaining volumes"
 	}
 	return ""

@@ -1,10 +1,10 @@
 package plan
 
 import (
+	"math"
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -126,7 +126,7 @@ func IsRollingOut(c Cluster, d Decision, was bool) bool {
 func (t Slot) Rank(c Cluster) int {
 	switch {
 	case t == ReplacementSlot && c.IsQuorumGone(): // a preparation repairs nothing
-		return precedence.Optional
+		return math.MaxInt
 	case t == ReplacementSlot:
 		return c.HealthyVoters() - quorum.Size(c.Voters())
 	case t == RolloutSlot && needsUpkeepSoon(c), t == MoveSlot && blocksDrain(c):

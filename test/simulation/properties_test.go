@@ -175,7 +175,7 @@ func (r *randomHistory) consent() {
 
 // awaitsPreparation lets half of the histories consent late. The wait is limited, because some sources are never prepared.
 func (r *randomHistory) awaitsPreparation(loss *v1alpha2.QuorumLossStatus) bool {
-	return r.seed%2 == 1 && !isPrepared(r.world) && r.clock.Since(loss.Since.Time) < 2*time.Minute
+	return r.seed%2 == 0 && !isPrepared(r.world) && r.clock.Since(loss.Since.Time) < 2*time.Minute
 }
 
 func (r *randomHistory) checkPromise() {

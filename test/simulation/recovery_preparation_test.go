@@ -173,3 +173,28 @@ func TestRecoveryNeedsRoomForOnlyOnePodBesideTheSurvivor(t *testing.T) {
 		})
 	}
 }
+
+func TestPreparedCopyIsOfferedWhenTheSurvivorIsLostToo(t *testing.T) {
+	for name, lose := range map[string]func(*world, string){
+		"its PVC is deleted": (*world).loseVolumeOf,
+		"its disk is wiped": func(w *world, member string) { // the first request still names that disk, and fails
+			volume := w.claimOf(member).UID
+			w.deletePod(member)
+			w.etcd.Wipe(string(volume))
+			delete(w.kubelet.markers, volume)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := runningOn(t, networkDisks)
+			w.requestSnapshot("older")
+			w.runTurns(100)
+			loseMajority(w)
+			w.awaitPreparation(v1alpha2.PreparationComplete)
+			w.clock.Step(time.Hour)
+			lose(w, strings.TrimPrefix(w.status().QuorumLoss.Data.Name, "data-"))
+			w.runTurns(100)
+			w.waitFor("the cluster is recovered", func() bool { return !w.acceptLoss() && isRecovered(w) })
+			w.verify()
+		})
+	}
+}

@@ -75,9 +75,15 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 }
 
 // abortOrRestartRecovery records that a recovery has failed (which includes canceled and expired), or starts over. Both discard its
-// successor.
+// successor. Only a speculative one returns to the preparation: the recovery may have failed because its source is lost.
 func (r *Reconciler) abortOrRestartRecovery(ctx context.Context, s *observe.State, step plan.RecordRecovery) error {
-	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		recovery := st.Recovery
+		if st.QuorumLoss != nil && resource.HasSpeculativeSuccessor(s.Cluster) {
+			st.QuorumLoss.Preparation = &v1alpha2.RecoveryPreparation{
+				State: v1alpha2.PreparationRunning, Successor: recovery.Successor, ProvenSettings: recovery.ProvenSettings,
+			}
+		}
 		recovery.Phase = v1alpha2.RecoveryPhase(step.Phase)
 		recovery.Message = step.Why
 		recovery.Successor = nil

@@ -9,14 +9,14 @@ import (
 // overdueAfter is the wait after which work ranks with the most urgent. New work could otherwise starve it.
 const overdueAfter = 30 * time.Minute
 
-// Optional is the rank of work that comes last, however long it has waited.
-const Optional = math.MaxInt
+// lastRank is the rank of work that comes last, however long it has waited.
+const lastRank = math.MaxInt
 
 // OfCluster returns the priority of a replacement, rollout or move. The most endangered clusters have rank 0. unreadySince is zero for a
 // cluster that is ready.
 func OfCluster(rank int, unreadySince, now time.Time) Priority {
 	since := cmp.Or(unreadySince, now)
-	if now.Sub(since) >= overdueAfter && rank != Optional {
+	if now.Sub(since) >= overdueAfter && rank != lastRank {
 		rank = min(rank, 0)
 	}
 	return Priority{rank, since}

@@ -101,8 +101,10 @@ func awaitLastCommit(file *os.File) ([]byte, error) {
 	if info, statErr := file.Stat(); statErr != nil || info.Size() < quickCopyBytes {
 		return pages, errors.Join(err, statErr)
 	}
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
 	for range timeout / interval {
-		time.Sleep(interval)
+		<-tick.C
 		before := pages
 		if pages, err = readMetaPages(file); err != nil || bytes.Equal(before, pages) {
 			break

@@ -149,7 +149,7 @@ func (preview *recoveryPreview) text(p ui.Page) string {
 
 var preparationWords = map[v1alpha2.PreparationState]string{
 	v1alpha2.PreparationWaiting: "no", v1alpha2.PreparationRunning: "in progress", v1alpha2.PreparationComplete: "yes",
-	v1alpha2.PreparationFailed: "no, the recovery tries again",
+	v1alpha2.PreparationFailed: "no, it is retried after --yes",
 }
 
 // preparationText says how far the operator has restored the source in advance.
