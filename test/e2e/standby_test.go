@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"strconv"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -112,7 +113,9 @@ func TestStandbyOfALargeDatabaseIsPromotedThroughAStub(t *testing.T) {
 	parallel(t, 2)
 	primary := newBucketCluster(t, replicas(1), func(o *v1alpha2.EtcdCluster) { o.Spec.Storage.Size.Set(1 << 30) })
 	primary.awaitReady(1)
-	primary.writeMiBAs(anonymous, "large", 70)
+	for key := range 70 { // a merge keeps only the last value of a key
+		primary.writeMiBAs(anonymous, "large/"+strconv.Itoa(key), 1)
+	}
 	primary.archiveTo(primary.bucket.Location("first", true))
 	standby := primary.newStandby()
 	standby.takeOverAsPlanned(primary, primary.startLoad())
