@@ -39,6 +39,7 @@ var (
 		"new-1m":     {State: Reading, Sender: SenderStarting, MightBeEmpty: true, ReadingFor: time.Minute},
 		"read":       {State: Read, Sender: SenderReady},
 		"previewed":  {State: Read, Sender: NoSender},
+		"node-full":  {State: Read, Sender: SenderStarting, IsNodeFull: true},
 		"connected":  {State: Read, Sender: SenderKnown},
 		"unreadable": {State: Unreadable, Why: "a checksum is wrong"},
 	}
