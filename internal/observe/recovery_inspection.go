@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"strconv"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -40,8 +39,7 @@ func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 	source.IsNodeFull = awaited != nil && shortageOf(awaited) == plan.LacksNodeCapacity
 }
 
-// currentPreview returns the inspection Pod from before the request, unless another inspection may have another result. It never counts
-// once the volume's member has stopped.
+// currentPreview returns the inspection Pod from before the request, if it still counts.
 func (ro *RecoveryObserver) currentPreview(source *RecoverySource) *corev1.Pod {
 	r := resource.ActiveRecovery(ro.cluster)
 	pod := ro.findPod(resource.PreviewPodName(ro.cluster, source.Name))
@@ -49,17 +47,16 @@ func (ro *RecoveryObserver) currentPreview(source *RecoverySource) *corev1.Pod {
 	if r == nil || pod == nil || m == nil || !source.InUse {
 		return nil
 	}
-	report, isOver := inspectionOf(pod)
-	var isCurrent bool
-	switch {
-	case !isOver: // an older Pod may be stuck
-		isCurrent = r.StartedAt.Sub(pod.CreationTimestamp.Time) < time.Minute
-	case report.Succeeded: // the volume must still be reachable
-		isCurrent = cmp.Or(m.Probe.Status, m.survivorStatus) != nil
-	default: // the user has confirmed other data; an unreadable spare does not pause, so it would never be read again
-		isCurrent = r.Data != nil && r.Data.Name != source.Name && !resource.IsSpare(m.Object)
+	var result RecoverySource
+	result.setInspection(pod)
+	preview := plan.Preview{
+		State:            result.State,
+		AgeAtRequest:     r.StartedAt.Sub(pod.CreationTimestamp.Time),
+		MemberResponds:   cmp.Or(m.Probe.Status, m.survivorStatus) != nil,
+		IsOfSpare:        resource.IsSpare(m.Object),
+		IsOtherConfirmed: r.Data != nil && r.Data.Name != source.Name,
 	}
-	if !isCurrent {
+	if !preview.IsCurrent() {
 		return nil
 	}
 	return pod

@@ -128,8 +128,7 @@ func (ro *RecoveryObserver) addMemberData() {
 	}
 }
 
-// addPreparedCopy adds the volume of a speculative successor whose source is lost, because it may have the last copy. No WAL is left to
-// show how current that is. So it is a source with its own name, and a recovery uses it only if the user has confirmed that name.
+// addPreparedCopy adds the volume of a speculative successor, if that counts as a data source.
 func (ro *RecoveryObserver) addPreparedCopy() {
 	pod := ro.SuccessorPod()
 	if !resource.HasSpeculativeSuccessor(ro.cluster) || !isRunning(pod) {
@@ -138,23 +137,27 @@ func (ro *RecoveryObserver) addPreparedCopy() {
 	data := fetchedCopy(pod)
 	data.Name = resource.PVCName(pod.Name)
 	data.State = plan.Read
-	isOriginal := func(s *RecoverySource) bool {
-		return s.Name == resource.SenderOf(pod).Source && !ro.looksLost(s)
-	}
-	counts := !slices.ContainsFunc(ro.Sources, isOriginal)
-	if r := resource.ActiveRecovery(ro.cluster); r != nil {
-		counts = !resource.IsIrreversible(r) && ro.confirmedData().Name == data.Name
-	}
+	counts := ro.describePreparedCopy(data.Name, resource.SenderOf(pod).Source).IsSource()
 	if pvc := ro.SuccessorPVC(); counts && data.Index > 0 && pvc != nil {
 		ro.successor.isSource = true
 		ro.addSource(data.Name, data.Kind, resource.RestoreMemberData(pvc.Name, resource.DirectoryOf(pvc))).DataSource = data
 	}
 }
 
-func (ro *RecoveryObserver) looksLost(s *RecoverySource) bool {
-	m := findMember(ro.membersAndSpares, s.Member)
-	hasFailed := m != nil && m.Object.Status.Failure != nil
-	return s.State == plan.Unreadable || (s.State != plan.Read && hasFailed)
+func (ro *RecoveryObserver) describePreparedCopy(name, original string) plan.PreparedCopy {
+	p := plan.PreparedCopy{Original: plan.Unreadable}
+	for _, s := range ro.Sources {
+		if s.Name == original {
+			m := findMember(ro.membersAndSpares, s.Member)
+			p.Original = s.State
+			p.HasMemberFailed = m != nil && m.Object.Status.Failure != nil
+		}
+	}
+	if r := resource.ActiveRecovery(ro.cluster); r != nil {
+		p.IsRequested = true
+		p.IsConfirmed = !resource.IsIrreversible(r) && ro.confirmedData().Name == name
+	}
+	return p
 }
 
 // mightHaveData reports whether m is a possible data source. A bound PVC is enough, because the evidence that etcd has started may have
