@@ -79,6 +79,11 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 func (r *Reconciler) abortOrRestartRecovery(ctx context.Context, s *observe.State, step plan.RecordRecovery) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		recovery := st.Recovery
+		wasStopping := recovery.Phase == v1alpha2.RecoveryStopping
+		if wasStopping && recovery.LostSince != nil && resource.HasSpeculativeSuccessor(s.Cluster) {
+			// beginStop has removed it. The token is used up, so the next reconcile replaces it.
+			st.QuorumLoss = &v1alpha2.QuorumLossStatus{Since: *recovery.LostSince, Token: recovery.Request.Token}
+		}
 		if st.QuorumLoss != nil && resource.HasSpeculativeSuccessor(s.Cluster) {
 			st.QuorumLoss.Preparation = &v1alpha2.RecoveryPreparation{
 				State: v1alpha2.PreparationRunning, Successor: recovery.Successor, ProvenSettings: recovery.ProvenSettings,

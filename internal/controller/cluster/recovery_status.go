@@ -89,6 +89,9 @@ func quorumLoss(
 	s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time,
 ) *v1alpha2.QuorumLossStatus {
 	active := resource.ActiveRecovery(s.Cluster)
+	if active == nil && observed.Recovery.Phase == plan.RecoveryStopping { // this reconcile has aborted it, so observed is outdated
+		return st.QuorumLoss
+	}
 	if !isQuorumLost(observed, d, st) || (active != nil && active.Phase != v1alpha2.RecoveryChecking) {
 		return nil
 	}
@@ -97,14 +100,7 @@ func quorumLoss(
 		loss = st.QuorumLoss.DeepCopy()
 	}
 	loss.Permanent = observed.IsQuorumGone()
-	loss.Members = nil
-	for _, m := range observed.Members {
-		if m.Role == plan.Voter {
-			loss.Members = append(loss.Members, v1alpha2.RemainingMember{
-				Name: m.Name, State: remainingStates[observed.RemainsOf(m)], Message: m.Problem,
-			})
-		}
-	}
+	loss.Members = remainingVoters(observed)
 	_, number, isValid := resource.ParseRecoveryToken(loss.Token, s.Cluster.UID)
 	used := resource.LastRecoveryNumber(s.Cluster)
 	if active == nil && observed.Recovery.Phase != plan.RecoveryChecking { // a request has its own sources
@@ -115,6 +111,15 @@ func quorumLoss(
 		loss.Token = resource.RecoveryToken(resource.QuorumToken, s.Cluster.UID, max(now.Unix(), used+1, number+1))
 	}
 	return loss
+}
+
+func remainingVoters(observed plan.Cluster) (all []v1alpha2.RemainingMember) {
+	for _, m := range observed.Members {
+		if m.Role == plan.Voter {
+			all = append(all, v1alpha2.RemainingMember{Name: m.Name, State: remainingStates[observed.RemainsOf(m)], Message: m.Problem})
+		}
+	}
+	return all
 }
 
 func preparation(recorded v1alpha2.RecoveryPreparation, p plan.Preparation) *v1alpha2.RecoveryPreparation {
