@@ -183,7 +183,7 @@ func (ro *RecoveryObserver) compareSuccessorPod(pod *corev1.Pod, wanted *v1alpha
 	// Once the members have stopped, a running successor is kept even if the spec has changed. A normal rollout follows later.
 	keepsTemplate := isRunning(pod) && (resource.IsStoppingMembers(ro.cluster) || resource.IsRebootstrapping(ro.cluster))
 	hasOtherAccess := access != given.Spec.Restore.Access || root != p.Root
-	hasOtherTLS := !equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS)
+	hasOtherTLS := given.Spec.PeerURL != wanted.Spec.PeerURL || !equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS)
 	needsOtherTemplate := !keepsTemplate && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
 	return p.Source, hasOtherAccess || !p.Describes(wanted) || hasOtherTLS || needsOtherTemplate
 }

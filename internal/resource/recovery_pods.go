@@ -121,6 +121,7 @@ func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in 
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, tolerateCordon)
 	addStoreAccess(&pod.Spec, t.Location, in.Kind != task.Cleanup)
 	setSELinuxLevel(&pod.Spec, c.Namespace, in.PlatformUserIDs)
+	excludeFromBackups(&pod.ObjectMeta) // a copy has no owner, and would hold the PVC forever
 	return pod
 }
 

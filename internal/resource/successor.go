@@ -97,15 +97,18 @@ func SuccessorPlanOf(pod *corev1.Pod) (SuccessorPlan, bool) {
 }
 
 // Describes reports whether the plan has the identity of m. Users can edit the annotation, so it must not control any field that they
-// cannot set in the cluster's spec.
+// cannot set in the cluster's spec. The scheme of the peer URL follows spec.tls, so it may differ.
 func (p SuccessorPlan) Describes(m *v1alpha2.EtcdMember) bool {
+	wanted := m.Spec
+	wanted.PeerURL = peerURLWith(m, IsSecure(p.Member.PeerURL))
+	wanted.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: wanted.PeerURL})
 	identity := func(s v1alpha2.EtcdMemberSpec) []any {
 		return []any{
 			s.ClusterName, s.HeadlessService, s.PeerURL, s.InitialCluster, s.ClusterToken, s.ClaimName, s.Subdirectory, s.DataDirectory,
 			s.Bootstrap, s.Spare, s.Dormant, s.Start, s.Removal == nil,
 		}
 	}
-	return slices.Equal(identity(p.Member), identity(m.Spec))
+	return slices.Equal(identity(p.Member), identity(wanted))
 }
 
 // SuccessorMember returns the EtcdMember that the successor would get now. shared is the volume that it reuses, or nil.

@@ -51,6 +51,13 @@ func (w *world) shutDown(nodes ...string) {
 	}
 }
 
+// stopClusterController lasts until startOperator.
+func (w *world) stopClusterController() {
+	w.controllers["cluster"] = reconcile.Func(func(context.Context, reconcile.Request) (reconcile.Result, error) {
+		return reconcile.Result{}, nil
+	})
+}
+
 func TestPreparedDataDoesNotOutliveAQuorumThatReturns(t *testing.T) {
 	for name, tc := range map[string]struct {
 		container  string // of the successor, after which the quorum returns
@@ -71,9 +78,7 @@ func TestPreparedDataDoesNotOutliveAQuorumThatReturns(t *testing.T) {
 				return slices.ContainsFunc(x.livePods(), func(p corev1.Pod) bool { return kube.ResultOf(&p, tc.container).Succeeded() })
 			})
 			if !tc.isObserved {
-				x.controllers["cluster"] = reconcile.Func(func(context.Context, reconcile.Request) (reconcile.Result, error) {
-					return reconcile.Result{}, nil
-				})
+				x.stopClusterController()
 			}
 			before := len(x.writer.acked)
 			x.powerOn("node-b", "node-c")

@@ -142,14 +142,24 @@ func (s *clusterState) readSuccessor(ctx context.Context, from client.Reader) er
 	switch err := from.Get(ctx, types.NamespacedName{Namespace: s.cluster.Namespace, Name: m.name}, &pod); {
 	case err == nil:
 		s.pods = append(s.pods, pod)
-		r := resource.ActiveRecovery(s.cluster)
-		if r != nil && resource.IsIrreversible(r) { // before that, a successor with outdated CAs is simply replaced
+		if isSuccessorIrreplaceable(s.cluster) { // otherwise, a successor with outdated CAs is simply replaced
 			m.pod = &pod
 		}
 	case !apierrors.IsNotFound(err):
 		return fmt.Errorf("get Pod %s: %w", m.name, err)
 	}
 	return nil
+}
+
+// isSuccessorIrreplaceable reports whether the successor may have the last copy of the data.
+func isSuccessorIrreplaceable(c *v1alpha2.EtcdCluster) bool {
+	isOwnVolume := func(source *v1alpha2.RecoveryData) bool {
+		return source != nil && source.Name == resource.PVCName(resource.SuccessorName(c))
+	}
+	if r := resource.ActiveRecovery(c); r != nil {
+		return resource.IsIrreversible(r) || isOwnVolume(r.Data)
+	}
+	return c.Status.QuorumLoss != nil && isOwnVolume(c.Status.QuorumLoss.Data)
 }
 
 func (s *clusterState) findMember(name string) *member {
