@@ -269,7 +269,7 @@ func (p *benchCluster) restarts(member string) (n int32) {
 func (p *benchCluster) await(what string, done func() bool) {
 	p.t.Helper()
 	const limit, often = 2 * time.Hour, 20 * time.Millisecond
-	for began := time.Now(); !done(); time.Sleep(max(often, time.Since(began)/500)) { // frequent calls would slow long work down
+	for began := time.Now(); !done(); time.Sleep(max(often, time.Since(began)/100)) { // frequent calls would slow long work down
 		if time.Since(began) > limit {
 			p.t.Fatalf("%s: not done after %s", what, limit)
 		}
