@@ -162,16 +162,27 @@ func (c *cluster) replaceClientCA(follow func()) {
 		o.Spec.TLS.Client.Auto.CADuration = &metav1.Duration{Duration: 36 * time.Minute}
 		o.Spec.TLS.Client.Auto.CertificateDuration = &metav1.Duration{Duration: 18 * time.Minute}
 	})
-	old := c.awaitReady(3).Status.TLS.Client.CAs[0].Fingerprint
+	c.awaitReady(3)
+	c.awaitOtherClientCA(c.deleteClientCA(), follow)
+	c.awaitReady(3)
+}
+
+func (c *cluster) deleteClientCA() (fingerprint string) {
+	c.t.Helper()
+	fingerprint = c.get().Status.TLS.Client.CAs[0].Fingerprint
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: c.name + "-ca"}}
 	c.Expect(testbed.Delete(c.ctx, secret)).To(gomega.Succeed())
+	return fingerprint
+}
+
+func (c *cluster) awaitOtherClientCA(old string, follow func()) {
+	c.t.Helper()
 	c.awaitFor(2*waitLimit, "members trust only the new CA", func() {
 		status := c.get().Status.TLS.Client
 		follow()
 		c.Expect(status.CAs).To(gomega.ConsistOf(gomega.HaveField("Fingerprint", gomega.Not(gomega.Equal(old)))))
 		c.Expect(status.Phase).To(gomega.BeEquivalentTo("Settled"))
 	})
-	c.awaitReady(3)
 }
 
 func TestMinimalExampleServes(t *testing.T) {

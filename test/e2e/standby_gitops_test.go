@@ -16,7 +16,6 @@ import (
 	"filippo.io/age"
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
 
@@ -231,9 +230,9 @@ func changeEverything(primary, standby *site, keys string) {
 			gomega.ContainSubstring("user gone is declared"), gomega.ContainSubstring("clients need the CA")))
 	})
 	standby.commit(func() { standby.spec.Version = "3.7.4" })
-	ca := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: standby.namespace, Name: standby.name + "-ca"}}
-	standby.Expect(testbed.Delete(standby.ctx, ca)).To(gomega.Succeed())
+	old := standby.deleteClientCA()
 	primary.replaceClientCA(func() {})
+	standby.awaitOtherClientCA(old, func() {}) // the last step restarts its Pod, and "promote" refuses meanwhile
 	standby.awaitFollowing(primary.bucketCluster)
 }
 
