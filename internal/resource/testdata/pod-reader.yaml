@@ -9,6 +9,7 @@ metadata:
     etcd-operator.cozystack.io/cluster: ""
     etcd-operator.cozystack.io/cluster-uid: 5f0c5c5e-8f0b-4a6c-9d8e-3b7a1c2d4e5f
     team: storage
+    velero.io/exclude-from-backup: "true"
   name: db-read
   namespace: prod
   ownerReferences:
