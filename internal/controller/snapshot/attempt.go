@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// podEndTimeout is how long the next attempt waits for a failed Job's Pod to terminate. After that, the node is probably unreachable. Two
-// concurrent attempts are harmless, because both store data of the same EtcdSnapshot.
+// podEndTimeout is how long the next attempt waits for the Pod of a failed or deleted Job to terminate. After that, the node is probably
+// unreachable. Two concurrent attempts are harmless, because both store data of the same EtcdSnapshot.
 const podEndTimeout = time.Minute
 
 // attemptOf returns the state of an attempt as far as its Job shows it. An attempt is one Job, in which a process, the agent, saves,
@@ -30,27 +30,32 @@ func attemptOf(job *batchv1.Job, now time.Time) backup.Attempt {
 	t := backup.Attempt{
 		Job: job.Name, Number: resource.AttemptNumber(job), Request: job.Annotations[v1alpha2.AnnotationVerify], EndsBy: deadlineOf(job),
 	}
+	var stoppingSince time.Time
 	if !job.DeletionTimestamp.IsZero() {
 		t.JobDeleting = true
 		t.JobDeletingSince = job.DeletionTimestamp.Time
+		stoppingSince = job.DeletionTimestamp.Time
 	}
 	for _, c := range job.Status.Conditions {
 		if c.Status != corev1.ConditionTrue {
 			continue
 		}
-		switch since := c.LastTransitionTime.Time; {
-		case c.Type == batchv1.JobComplete:
+		switch since := c.LastTransitionTime.Time; c.Type {
+		case batchv1.JobComplete:
 			t.State = backup.AttemptSucceeded
 			t.Ended = since
-		case c.Type == batchv1.JobFailed:
+		case batchv1.JobFailed:
 			t.State = backup.AttemptFailed
 			t.Ended = since
-			t.PodRemains = false // overrides the result of the earlier condition FailureTarget
-		case c.Type == batchv1.JobFailureTarget && t.State == backup.AttemptRunning && now.Sub(since) > podEndTimeout:
-			t.State = backup.AttemptFailed
-			t.Ended = since.Add(podEndTimeout)
-			t.PodRemains = true
+		case batchv1.JobFailureTarget:
+			stoppingSince = since
+		default: // other conditions do not end an attempt
 		}
+	}
+	if t.State == backup.AttemptRunning && !stoppingSince.IsZero() && now.Sub(stoppingSince) > podEndTimeout {
+		t.State = backup.AttemptFailed
+		t.Ended = stoppingSince.Add(podEndTimeout)
+		t.PodRemains = true
 	}
 	t.PodRemains = t.PodRemains || job.Status.Active > 0 || ptr.Deref(job.Status.Terminating, 0) > 0
 	return t
@@ -105,6 +110,8 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 		t.Message = "the Job was stopped at its deadline" + describeProgress(s.snapshot.Status.Progress)
 	} else if why := terminationMessage(pod); why != "" {
 		t.Message = why
+	} else if t.PodRemains {
+		t.Message = "its Pod does not terminate, probably because its node is down"
 	}
 }
 

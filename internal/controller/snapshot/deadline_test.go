@@ -112,6 +112,42 @@ func TestAttemptOnALostNodeIsReplaced(t *testing.T) {
 	w.expectJobs("now-1", "now-2")
 }
 
+// On a lost node, the Pod of a deleted Job never ends, and Kubernetes gives such a Job no condition.
+func TestDeletedJobOnALostNodeBlocksNoTask(t *testing.T) {
+	for name, begin := range map[string]func(*testing.T) *world{
+		"save": func(t *testing.T) *world {
+			return newWorld(t, func(s *v1alpha2.EtcdSnapshot) { s.CreationTimestamp = metav1.Now() })
+		},
+		"verify": func(t *testing.T) *world {
+			w, s := worldWithStoredSnapshot(t, nil), &v1alpha2.EtcdSnapshot{}
+			w.change(s, "now", func() { s.Annotations = map[string]string{v1alpha2.AnnotationVerify: "r1"} })
+			return w
+		},
+		"delete": func(t *testing.T) *world {
+			w := worldWithStoredSnapshot(t, withDeletePolicy)
+			kubetest.Must(t, w.store.Delete(t.Context(), w.snapshot()))
+			return w
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := begin(t)
+			w.clock.SetTime(time.Now()) // the fake API server takes the time of a deletion from the real clock
+			w.settle()
+			before := w.jobs()
+			stuck, job := before[len(before)-1], &batchv1.Job{}
+			w.pod(stuck, waitingAgent("ContainerCreating", ""))
+			w.change(job, stuck, func() { job.Finalizers = []string{metav1.FinalizerDeleteDependents} })
+			kubetest.Must(t, w.store.Delete(t.Context(), job))
+
+			w.advance(w.job(stuck).DeletionTimestamp.Add(podEndTimeout).Sub(w.clock.Now()))
+			w.expectJobs(before...)
+			w.advance(time.Second)
+			w.advance(5 * time.Second)
+			w.expectJobs(append(before, strings.TrimSuffix(stuck, "1")+"2")...)
+		})
+	}
+}
+
 // rejectPods lets the fake API server reject all Pods.
 func (w *world) rejectPods(err error) {
 	w.Client = kubetest.Refuse[*corev1.Pod](w.Client, kubetest.Create, err)
