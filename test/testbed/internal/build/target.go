@@ -31,14 +31,15 @@ const DefaultEtcd = "3.6.16"
 // NewestEtcd is the version of the control plane's etcd. The examples use it too, so a first run compiles only one etcd.
 const NewestEtcd = "3.7.4"
 
-// olderEtcd is not the latest patch version of its minor version. Few tests need it.
-const olderEtcd = "3.6.14"
+// otherPatches are the patches before and after DefaultEtcd. Few tests need them.
+var otherPatches = []string{"etcd-3.6.14", "etcd-3.6.17"}
 
 // etcdModules maps each etcd version to the folder of its module.
 var etcdModules = map[string]string{
 	"3.5.35": "etcd35",
 	"3.6.14": "etcd36old",
 	"3.6.16": "etcd36",
+	"3.6.17": "etcd36new",
 	"3.7.4":  "etcd37",
 }
 
@@ -84,11 +85,11 @@ func EtcdVersions() []string {
 	return versions
 }
 
-// Basic returns the names of the targets that most tests need: the cluster, and the latest patch of each minor version of etcd.
+// Basic returns the names of the targets that most tests need: the cluster, and one patch of each minor version of etcd.
 func Basic() []string {
 	names := []string{"kube", "services", "pause"}
 	for _, v := range EtcdVersions() {
-		if v != olderEtcd {
+		if !slices.Contains(otherPatches, "etcd-"+v) {
 			names = append(names, "etcd-"+v)
 		}
 	}
@@ -97,7 +98,7 @@ func Basic() []string {
 
 // Names returns the names of all targets. Those that Basic leaves out take minutes to build, so they are built only on request.
 func Names() []string {
-	return append(Basic(), "etcd-"+olderEtcd, "cert-manager", "s3", "azure", "gcs", "registry", "vpa")
+	return slices.Concat(Basic(), otherPatches, []string{"cert-manager", "s3", "azure", "gcs", "registry", "vpa"})
 }
 
 // Lookup returns the target with this name.
