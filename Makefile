@@ -297,8 +297,8 @@ deploy: ## Install the operator from this tree into the testbed, or the image IM
 # The quick suite needs fewer versions of etcd than the others.
 .PHONY: e2e
 e2e: $(GOTESTSUM) $(TESTBED) ## Run end-to-end tests on the testbed (make testbed-up deploy first): the quick ones, SUITE=heal,nodes or ARGS="-run TestScale"
-	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --with s3 --etcd 3.5.35,3.6.16$(if $(SUITE)$(ARGS),$(comma)3.6.14$(comma)3.7.4) \
-		$(addprefix --profile=,$(filter production,$(subst $(comma), ,$(SUITE))))
+	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --with s3 --etcd 3.5.35,3.6.16$(if $(SUITE)$(ARGS),$(comma)3.6.14$(comma)3.6.17$(comma)3.7.4) \
+		$(if $(filter production year,$(subst $(comma), ,$(SUITE))),--profile=production)
 	@[ -n "$${KUBECONFIG:-}" ] || .testbed/bin/kubectl --kubeconfig .testbed/kubeconfig get crd etcdclusters.etcd-operator.cozystack.io >/dev/null || \
 		{ echo 'e2e: the operator is not installed: run "make deploy"' >&2; exit 1; }
 	$(TEST) -tags=$(TAGS),e2e -count=1 -parallel 32 -timeout 6h ./test/e2e/ $(ARGS) -args -suite=$(or $(SUITE),quick) $(MORE)

@@ -28,7 +28,7 @@ suites() { # function
 
 run() { # name, command
 	local name=$1 command=$2 start=$SECONDS profile=fast
-	[ "$name" != production ] || profile=production
+	case $name in production | year) profile=production ;; esac
 	printf '\n== %s: %s ==\n' "$name" "$command"
 	if [[ $command =~ e2e|testbed ]]; then
 		[ -n "${KEEP:-}" ] || empty_testbed

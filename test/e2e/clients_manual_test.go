@@ -137,13 +137,9 @@ func (p *printedPod) issueShortCertificate() (files map[string][]byte, expiry ti
 	return files, expiry
 }
 
-// mount replaces all files at once, as a kubelet does.
 func (p *printedPod) mount(files map[string][]byte) {
 	p.t.Helper()
-	dir := p.t.TempDir()
-	p.Expect(writeFiles(dir, files)).To(gomega.Succeed())
-	p.Expect(os.Symlink(dir, p.mountPath+".next")).To(gomega.Succeed())
-	p.Expect(os.Rename(p.mountPath+".next", p.mountPath)).To(gomega.Succeed())
+	p.Expect(swapFiles(p.mountPath, files)).To(gomega.Succeed())
 }
 
 var printedWrite = regexp.MustCompile(`wrote (/app/\S+)\n`)

@@ -71,7 +71,8 @@ type controlPlane struct {
 	stores []cache.Store
 }
 
-func (c *cluster) startControlPlane() *controlPlane {
+// startControlPlane uses the flags of the manual, unless overrides has other values for them.
+func (c *cluster) startControlPlane(overrides ...string) *controlPlane {
 	c.t.Helper()
 	page, err := os.ReadFile("../../docs/operations/kube-apiserver.md")
 	c.Expect(err).NotTo(gomega.HaveOccurred())
@@ -79,9 +80,9 @@ func (c *cluster) startControlPlane() *controlPlane {
 	for _, match := range regexp.MustCompile(`(?m)^  (--etcd-\S+)`).FindAllStringSubmatch(string(page), -1) {
 		flags = append(flags, strings.Replace(match[1], ".prod.", "."+c.namespace+".", 1))
 	}
-	server, api := c.startAPIServer("control-plane", c.issuedSecret("demo-client-root"), flags...)
+	server, api := c.startAPIServer("control-plane", c.issuedSecret("demo-client-root"), append(flags, overrides...)...)
 	kube, err := kubernetes.NewForConfig(&rest.Config{
-		Host: api.url, BearerToken: strings.TrimPrefix(api.token, "Bearer "), Transport: api.transport,
+		Host: api.url, BearerToken: strings.TrimPrefix(api.token, "Bearer "), Transport: api.transport, QPS: -1,
 	})
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	factory := informers.NewSharedInformerFactoryWithOptions(kube, 0, informers.WithNamespace(metav1.NamespaceDefault))

@@ -57,7 +57,7 @@ func inventory(t *testing.T, namespace string) []string {
 	}
 	var wanted []string
 	for kind := range strings.FieldsSeq(kinds) {
-		if !strings.HasPrefix(kind, "events") {
+		if !strings.HasPrefix(kind, "events") && kind != "endpoints" { // kubectl would print that Endpoints are deprecated
 			wanted = append(wanted, kind)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -86,6 +87,15 @@ func writeFiles(dir string, files map[string][]byte) error {
 		}
 	}
 	return nil
+}
+
+// swapFiles replaces all files at a path at once, as the kubelet does for a Secret.
+func swapFiles(path string, files map[string][]byte) error {
+	dir := path + "." + rand.Text()
+	if err := errors.Join(writeFiles(dir, files), os.Symlink(dir, path+".next")); err != nil {
+		return err
+	}
+	return os.Rename(path+".next", path)
 }
 
 // issuedSecret waits until the operator has written a certificate into a Secret, and returns its data.

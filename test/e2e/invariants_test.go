@@ -40,7 +40,9 @@ type invariants struct {
 }
 
 // watchInvariants checks the invariants until the test ends. Each violation fails the test.
-func (c *cluster) watchInvariants() {
+func (c *cluster) watchInvariants() { c.watchInvariantsEvery(checkInterval) }
+
+func (c *cluster) watchInvariantsEvery(interval time.Duration) {
 	w := &invariants{
 		cluster: c, clusterIDs: map[string]string{}, currentIDs: map[string]string{},
 		memberUIDs: map[string]string{}, peerURLs: map[string]uint64{}, reported: map[string]bool{},
@@ -52,7 +54,7 @@ func (c *cluster) watchInvariants() {
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(checkInterval):
+			case <-time.After(interval):
 				w.check(ctx)
 			}
 		}

@@ -298,4 +298,5 @@ var suites = map[string][]string{
 		"TestStuckLearnerIsReplacedUnderANewName",
 	},
 	"faults": {"TestFaultsOnRealKubelets"},
+	"year":   {"TestClustersRunUnattendedForAYear"},
 }

@@ -80,6 +80,24 @@ func (b *Bed) KillOperator(ctx context.Context) (string, error) {
 	return pod.Name, nil
 }
 
+// OperatorGoroutines returns the number of goroutines of the leading operator.
+func (b *Bed) OperatorGoroutines(ctx context.Context) (int, error) {
+	pod, _, err := b.Leader(ctx)
+	if err != nil {
+		return 0, err
+	}
+	metrics, err := b.fetchOperatorMetrics(ctx, pod)
+	if err != nil {
+		return 0, err
+	}
+	var n int
+	_, value, _ := strings.Cut(metrics, "\ngo_goroutines ")
+	if _, err := fmt.Sscan(value, &n); err != nil {
+		return 0, fmt.Errorf("read go_goroutines of Pod %s: %w", pod.Name, err)
+	}
+	return n, nil
+}
+
 // OperatorResident returns the resident memory of the leading operator in bytes.
 func (b *Bed) OperatorResident(ctx context.Context) (int64, error) {
 	pod, _, err := b.Leader(ctx)

@@ -83,7 +83,7 @@ func dial(config *tls.Config, endpoints []string) (*clientv3.Client, error) {
 	return c, nil
 }
 
-// Starter is Start, StartFailingOver or StartLasting.
+// Starter is Start, StartFailingOver, StartLasting or StartLight.
 type Starter func(context.Context, *Journal, string, Endpoints, Dialer) *Load
 
 // Start starts to write keys below prefix. Nothing else may write there.
@@ -102,6 +102,11 @@ func StartLasting(ctx context.Context, j *Journal, prefix string, find Endpoints
 	return start(ctx, &Load{
 		Journal: j, prefix: prefix, keys: prefix, find: find, dial: dial, timeout: lastingTimeout, writers: LastingClients, pause: lastingPause,
 	})
+}
+
+// StartLight is Start with a quarter of the writes, for tests with many members.
+func StartLight(ctx context.Context, j *Journal, prefix string, find Endpoints, dial Dialer) *Load {
+	return start(ctx, &Load{Journal: j, prefix: prefix, keys: prefix, find: find, dial: dial, timeout: lastingTimeout, pause: 4 * writePause})
 }
 
 // Moved starts new writers that connect with another Dialer, for example with TLS, and record in the journal of l. The writers of l may
