@@ -4,7 +4,6 @@ import (
 	"context"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -22,7 +21,7 @@ import (
 // has stopped.
 func (r *Reconciler) deleteStartupCheck(ctx context.Context, s *observe.State, forced bool) error {
 	if forced {
-		return helperpod.Delete(ctx, r.Client, s.StartupCheck, client.GracePeriodSeconds(0))
+		return helperpod.ForceDelete(ctx, r.Client, s.StartupCheck)
 	}
 	return helperpod.Delete(ctx, r.Client, s.StartupCheck)
 }

@@ -103,6 +103,8 @@ func (r *ArchiveReconciler) write(ctx context.Context, s *archiveState, step bac
 		return r.patch(ctx, pod, func() { s.writeOrders(pod, step.Orders) })
 	case backup.DeletePod:
 		return helperpod.Delete(ctx, r.Client, s.pods[step.Pod])
+	case backup.ForceDeletePod:
+		return helperpod.ForceDelete(ctx, r.Client, s.pods[step.Pod])
 	case backup.TakeBase:
 		base := buildSnapshot(s.schedule, s.plan.Now)
 		base.Annotations[v1alpha2.AnnotationExtraBase] = "true"

@@ -169,8 +169,10 @@ func (r *ArchiveReconciler) readPods(ctx context.Context, from client.Reader, s 
 			s.archive.Pruner = &backup.Pruner{
 				Name: pod.Name, For: resource.NotesOf(pod).Digest, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
 				Done: helperpod.Result(pod).Succeeded(), Running: isRunning(pod), Deleting: pod.DeletionTimestamp != nil,
-				Problem: helperpod.Problem(pod),
+				Stuck: helperpod.IsStuckTerminating(pod, s.plan.Now), Problem: helperpod.Problem(pod),
 			}
+		case resource.IsFinalRevisionPod(pod) && helperpod.IsStuckTerminating(pod, s.plan.Now):
+			s.archive.StuckInspectionPods = append(s.archive.StuckInspectionPods, pod.Name)
 		case resource.IsFinalRevisionPod(pod) && pod.DeletionTimestamp == nil:
 			s.addFinalRevisionPod(pod)
 		}

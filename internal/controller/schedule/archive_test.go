@@ -200,6 +200,33 @@ func TestPruningWaitsForARestoreAndIsRepeatedUntilItWorks(t *testing.T) {
 	w.Expect(w.pods(resource.IsPruner)).To(BeEmpty())
 }
 
+func TestHelperPodOnADeadNodeIsReplaced(t *testing.T) {
+	for name, tc := range map[string]struct {
+		begin func(*archiveWorld)
+		is    func(*corev1.Pod) bool
+	}{
+		"pruner": {is: resource.IsPruner, begin: func(w *archiveWorld) {
+			w.change(func(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
+				spec.Retention = &v1alpha2.SnapshotRetention{KeepFor: &metav1.Duration{Duration: time.Hour}}
+			})
+		}},
+		"inspection": {is: resource.IsFinalRevisionPod, begin: func(w *archiveWorld) { w.changeCluster(v1alpha2.ReasonPaused, scaleTo(0)) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, _ := followingWorld(t)
+			tc.begin(w)
+			w.settle()
+			pod := w.pods(tc.is)[0]
+			pod.Spec.NodeName = kubetest.DeadNode
+			w.Expect(w.store.Update(t.Context(), pod)).To(Succeed())
+			w.Client = kubetest.EvictFromDeadNode(w.Client, w.now.Add(-time.Minute))
+			w.APIReader = w.Client
+			w.settle()
+			w.Expect(w.pods(tc.is)[0]).To(And(HaveField("Name", pod.Name), HaveField("Spec.NodeName", "")))
+		})
+	}
+}
+
 func TestArchiveIsErasedOnlyAfterItsLastSnapshot(t *testing.T) {
 	w, _ := followingWorld(t)
 	w.change(func(spec *v1alpha2.EtcdSnapshotScheduleSpec) {

@@ -68,6 +68,13 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 		g.Expect(pass()).To(HavePrefix(want))
 	}
 
+	pod.Spec.NodeName = kubetest.DeadNode
+	g.Expect(kube.Update(ctx, pod)).To(Succeed())
+	r.Client = kubetest.EvictFromDeadNode(kube, promotedAt.Add(-time.Minute))
+	g.Expect(pass()).To(HavePrefix("Unknown"))
+	pass()
+	g.Expect(kubetest.MustGet[corev1.Pod](t, kube, key).Spec.NodeName).To(BeEmpty(), "a new Pod replaces the one on the dead node")
+
 	c.Spec.Bootstrap = nil
 	g.Expect(kube.Update(ctx, c)).To(Succeed())
 	g.Expect(pass()).To(BeEmpty())

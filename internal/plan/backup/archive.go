@@ -39,6 +39,7 @@ type Archive struct {
 	Archivers           []Archiver    // the oldest first
 	Volumes             []Volume      // of the members; set only while Stopped
 	StaleInspectionPods []string      // inspection Pods left from an earlier pause
+	StuckInspectionPods []string      // inspection Pods that are stuck terminating, as on a dead node
 	Pruner              *Pruner       // nil if there is none
 	Recorded            ArchiveRecord // from the schedule's status
 	// RefusedSteps are the steps that Kubernetes has rejected in this reconcile, with its error messages.
@@ -158,6 +159,8 @@ type (
 	}
 	// DeletePod deletes an archiver, pruner or inspection Pod.
 	DeletePod struct{ Pod string }
+	// ForceDeletePod deletes a Pod without waiting for its node. That releases its name and its volume, but the Pod may still run.
+	ForceDeletePod struct{ Pod string }
 	// TakeBase creates an unscheduled EtcdSnapshot as a base snapshot.
 	TakeBase struct{}
 	// ReadVolume creates the inspection Pod that finds the last revision on the volume of a paused member.
@@ -170,13 +173,14 @@ type (
 	}
 )
 
-func (Nothing) archiveStep()       {}
-func (StartArchiver) archiveStep() {}
-func (GiveOrders) archiveStep()    {}
-func (DeletePod) archiveStep()     {}
-func (TakeBase) archiveStep()      {}
-func (ReadVolume) archiveStep()    {}
-func (StartPruner) archiveStep()   {}
+func (Nothing) archiveStep()        {}
+func (StartArchiver) archiveStep()  {}
+func (GiveOrders) archiveStep()     {}
+func (DeletePod) archiveStep()      {}
+func (ForceDeletePod) archiveStep() {}
+func (TakeBase) archiveStep()       {}
+func (ReadVolume) archiveStep()     {}
+func (StartPruner) archiveStep()    {}
 
 // ArchiveDecision is the next step and the reason for it. Without a step, a rule has no decision.
 type ArchiveDecision struct {

@@ -87,10 +87,13 @@ func deleteInspectionPods(a Archive) ArchiveDecision {
 			pods = append(pods, v.InspectionPod)
 		}
 	}
-	if len(pods) == 0 {
-		return ArchiveDecision{}
+	switch stuck := a.StuckInspectionPods; {
+	case len(pods) > 0:
+		return ArchiveDecision{Step: DeletePod{pods[0]}, Message: "deleting " + pods[0] + ", whose result is not needed any more"}
+	case len(stuck) > 0: // if it still runs, it only reads
+		return ArchiveDecision{Step: ForceDeletePod{stuck[0]}, Message: "force-deleting " + stuck[0] + ", which is stuck terminating"}
 	}
-	return ArchiveDecision{Step: DeletePod{pods[0]}, Message: "deleting " + pods[0] + ", whose result is not needed any more"}
+	return ArchiveDecision{}
 }
 
 // isSealed reports whether the archive has the end record of the current pause.

@@ -18,6 +18,7 @@ type Pruner struct {
 	Name, For               string
 	Age                     time.Duration
 	Done, Running, Deleting bool
+	Stuck                   bool   // it is stuck terminating, as on a dead node
 	Problem                 string // why it has failed or does not start
 }
 
@@ -101,6 +102,8 @@ func (a Archive) blocksPruning(o ScheduledSnapshot) bool {
 
 func (a Archive) deletePruner(p Pruner) ArchiveDecision {
 	switch {
+	case p.Stuck && p.For != erased: // if it still runs, it deletes only what has expired; an erasure could hit a new archive
+		return ArchiveDecision{Step: ForceDeletePod{p.Name}, Message: "force-deleting " + p.Name + ", which is stuck terminating"}
 	case p.Deleting:
 	case p.Done && p.For == a.Recorded.PrunedFor:
 		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "the archive is pruned"}

@@ -187,3 +187,13 @@ func TestRecurringGapsDoNotFillTheStore(t *testing.T) {
 		t.Errorf("%d expire, from %s on", len(expired), expired[0].Name)
 	}
 }
+
+func TestStuckPrunerIsForceDeletedUnlessItErases(t *testing.T) {
+	for purpose, want := range map[string]ArchiveStep{"first+0": ForceDeletePod{"pruner"}, erased: nil} {
+		a := archiveWithBases(60, 80, 100)
+		a.Pruner = &Pruner{Name: "pruner", For: purpose, Deleting: true, Stuck: true}
+		if got := pruneArchive(a).Step; got != want {
+			t.Errorf("%s: got %+v, want %+v", purpose, got, want)
+		}
+	}
+}

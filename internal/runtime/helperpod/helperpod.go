@@ -7,9 +7,11 @@ import (
 	"context"
 	"fmt"
 	"reflect"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
@@ -32,6 +34,20 @@ func Delete(ctx context.Context, c client.Writer, o client.Object, options ...cl
 		return fmt.Errorf("delete %s: %w", describe(o), err)
 	}
 	return nil
+}
+
+// ForceDelete is Delete without waiting for the node to confirm that the Pod has stopped.
+func ForceDelete(ctx context.Context, c client.Writer, pod *corev1.Pod) error {
+	return Delete(ctx, c, pod, client.GracePeriodSeconds(0))
+}
+
+// terminationTimeout is how long after its grace period a deleted Pod counts as stuck.
+const terminationTimeout = 30 * time.Second
+
+// IsStuckTerminating reports whether a deleted Pod does not stop, as on a dead node. Only ForceDelete releases its name and its volume.
+func IsStuckTerminating(pod *corev1.Pod, now time.Time) bool {
+	awaitsNode := pod.DeletionTimestamp != nil && ptr.Deref(pod.DeletionGracePeriodSeconds, 0) > 0
+	return awaitsNode && now.Sub(pod.DeletionTimestamp.Time) > terminationTimeout
 }
 
 func describe(o client.Object) string {

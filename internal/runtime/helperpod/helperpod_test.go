@@ -3,6 +3,7 @@ package helperpod
 import (
 	"context"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
@@ -32,6 +33,18 @@ func TestDeleteTargetsTheObservedPodAndIsIdempotent(t *testing.T) {
 	g.Expect(Delete(t.Context(), c, newPod())).To(Succeed())
 	g.Expect(*c.options.Preconditions.UID).To(BeEquivalentTo("observed"))
 	g.Expect(Delete(t.Context(), c, newPod())).To(Succeed())
+}
+
+func TestPodIsStuckOnlyWhileItWaitsTooLongForItsNode(t *testing.T) {
+	g, pod, deleted := NewWithT(t), newPod(), time.Unix(1000, 0)
+	late := deleted.Add(terminationTimeout + time.Second)
+	g.Expect(IsStuckTerminating(pod, late)).To(BeFalse())
+	pod.DeletionTimestamp = &metav1.Time{Time: deleted}
+	pod.DeletionGracePeriodSeconds = new(int64(1))
+	g.Expect(IsStuckTerminating(pod, deleted.Add(terminationTimeout))).To(BeFalse())
+	g.Expect(IsStuckTerminating(pod, late)).To(BeTrue())
+	pod.DeletionGracePeriodSeconds = new(int64(0))
+	g.Expect(IsStuckTerminating(pod, late)).To(BeFalse(), "after a force-delete, only a finalizer keeps it")
 }
 
 func TestLastingErrorsCountAsBlocked(t *testing.T) {
