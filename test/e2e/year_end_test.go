@@ -52,18 +52,21 @@ func (c *cluster) countObjects() map[string]int {
 	return counts
 }
 
-// observeOperator returns the fewest goroutines in ten samples, because each reconcile has some of its own.
+// restPeriod is longer than the operator keeps an unused connection, such as one to the old address of a restarted member.
+const restPeriod = 150 * time.Second
+
+// observeOperator returns the fewest goroutines during restPeriod, because each reconcile and each connection has some of its own.
 func (y *year) observeOperator() (process string, goroutines int) {
 	c := y.clusters[0]
 	goroutines = math.MaxInt
-	samples := 0
-	c.await("the operator has returned ten samples", func() {
-		n, err := testbed.OperatorGoroutines(c.ctx)
-		c.Expect(err).NotTo(gomega.HaveOccurred())
-		goroutines = min(goroutines, n)
-		samples++
-		c.Expect(samples).To(gomega.Equal(10))
-	})
+	for end := time.Now().Add(restPeriod); time.Now().Before(end); {
+		time.Sleep(5 * time.Second)
+		c.await("the operator returns its metrics", func() {
+			n, err := testbed.OperatorGoroutines(c.ctx)
+			c.Expect(err).NotTo(gomega.HaveOccurred())
+			goroutines = min(goroutines, n)
+		})
+	}
 	memory, err := testbed.OperatorResident(c.ctx)
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	y.t.Logf("the operator has %d goroutines, and uses %d MiB", goroutines, memory>>20)

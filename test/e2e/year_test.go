@@ -26,7 +26,7 @@ const (
 	// yearRetention is how long history is kept, by etcd or by the API server.
 	yearRetention = "1m"
 	// A CA is rotated after two thirds of its lifetime: shortCA once in the year, longCA never.
-	shortCA = "40m30s"
+	shortCA = "43m30s"
 	longCA  = "87600h"
 	// storeOutage is longer than the interval between two snapshots, and than yearRetention.
 	storeOutage = 4*time.Minute + 10*time.Second
