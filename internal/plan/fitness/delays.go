@@ -10,7 +10,7 @@ type Delays struct {
 	LogSync   time.Duration // WAL fsync latency
 	Commit    time.Duration // backend commit latency
 	RoundTrip time.Duration // to the nearest voter and back
-	Elections int           // leader changes in about 15 minutes
+	Elections int           // leader changes in about 15 minutes that no restart explains
 }
 
 // Time constants of the exponential moving averages.
@@ -38,8 +38,10 @@ func averagesFrom(d Delays) averages {
 func (t *memberHistory) noteDelays(r round, v reading) {
 	limits := v.Recommended()
 	if v.before != nil {
+		// Rollouts and drains transfer leadership on purpose, so each restart of a voter explains one change.
+		unexplained := float64(v.Sample.Elections-v.before.Elections) - float64(r.countOthers(v, reading.isNewProcess))
 		a := &t.averages.elections
-		a.value = a.value*decay(r.span, electionMemory) + float64(v.Sample.Elections-v.before.Elections)
+		a.value = max(a.value*decay(r.span, electionMemory)+unexplained, 0)
 		t.Delays.Elections = reportedValue(a, r.span, t.Delays.Elections, int(math.Round(a.value)), limits.Elections)
 	}
 	if !v.isTypical() {
@@ -57,6 +59,8 @@ func (t *memberHistory) noteDelays(r round, v reading) {
 	note(&t.Delays.Commit, &t.averages.commit, v.commits().significantMean(), limits.Commit, isOfDisk)
 	note(&t.Delays.RoundTrip, &t.averages.roundTrip, v.roundTrip(), limits.RoundTrip, r.hasReliableTrips(v))
 }
+
+func (v reading) isNewProcess() bool { return v.Sample != nil && v.before == nil }
 
 func decay(span, memory time.Duration) float64 { return math.Exp(-span.Seconds() / memory.Seconds()) }
 

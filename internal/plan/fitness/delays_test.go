@@ -26,6 +26,33 @@ func TestWarningsEndJustBelowTheirLimits(t *testing.T) {
 	}
 }
 
+func TestOnlyLeaderChangesWithoutARestartAreReported(t *testing.T) {
+	for name, tc := range map[string]struct {
+		after      func(c *cluster, oldLeader *voter)
+		isReported bool
+	}{
+		"the old leader runs on": {func(*cluster, *voter) {}, true},
+		"a voter has no metrics": {func(c *cluster, _ *voter) { c.a.hasNoMetrics = true }, true},
+		"it restarts":            {func(c *cluster, v *voter) { v.counted.Started = c.now }, false},
+		"a voter is replaced":    {func(c *cluster, _ *voter) { c.a.Name += "2" }, false},
+	} {
+		c := newCluster()
+		isReported := false
+		for change := range 9 { // three drains of all nodes, each of which hits the leader
+			for _, v := range c.voters() {
+				v.counted.Elections++
+			}
+			c.play(2 * Interval)
+			isReported = isReported || c.has(func(m memberHistory) bool { return m.Delays.Elections > 0 })
+			tc.after(c, c.voters()[change%3])
+			c.play(4 * Interval)
+		}
+		if isReported != tc.isReported {
+			t.Errorf("%s: reported is %t", name, isReported)
+		}
+	}
+}
+
 func TestRealRoundTripsAreComparedWithTheHeartbeatInterval(t *testing.T) {
 	const ms = time.Millisecond
 	for _, tc := range []struct {
