@@ -4385,7 +4385,8 @@ spec:
                           type: integer
                         elections:
                           description: Elections is the number of leader changes in
-                            about 15 minutes, if 5 or more.
+                            about 15 minutes, if 5 or more. Each restart of another
+                            voter subtracts one.
                           format: int64
                           type: integer
                         logMilliseconds:
@@ -5642,7 +5643,8 @@ spec:
                         type: integer
                       elections:
                         description: Elections is the number of leader changes in
-                          about 15 minutes, if 5 or more.
+                          about 15 minutes, if 5 or more. Each restart of another
+                          voter subtracts one.
                         format: int64
                         type: integer
                       logMilliseconds:

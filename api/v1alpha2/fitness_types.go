@@ -22,7 +22,7 @@ type MemberDelays struct {
 	// NetworkMilliseconds is the round-trip time to the nearest voter, if half the heartbeat interval or more.
 	// +optional
 	NetworkMilliseconds int64 `json:"networkMilliseconds,omitempty"`
-	// Elections is the number of leader changes in about 15 minutes, if 5 or more.
+	// Elections is the number of leader changes in about 15 minutes, if 5 or more. Each restart of another voter subtracts one.
 	// +optional
 	Elections int64 `json:"elections,omitempty"`
 }

@@ -446,7 +446,7 @@
         summary: "{{ $cluster }} has elected a new leader {{ $value }} times within 15 minutes"
         description: "Heartbeats are late. Check disk latency, node load and the network, or raise the election timeout."
       runbook:
-        when: A cluster has elected four or more leaders within 15 minutes.
+        when: A cluster has elected four or more leaders within 15 minutes. Drains and rolling updates count too.
         impact: Writes stall during each election.
         confirm: kubectl etcd doctor CLUSTER -n NAMESPACE
         fix: |-

@@ -4336,7 +4336,8 @@ spec:
                           type: integer
                         elections:
                           description: Elections is the number of leader changes in
-                            about 15 minutes, if 5 or more.
+                            about 15 minutes, if 5 or more. Each restart of another
+                            voter subtracts one.
                           format: int64
                           type: integer
                         logMilliseconds:
@@ -5593,7 +5594,8 @@ spec:
                         type: integer
                       elections:
                         description: Elections is the number of leader changes in
-                          about 15 minutes, if 5 or more.
+                          about 15 minutes, if 5 or more. Each restart of another
+                          voter subtracts one.
                         format: int64
                         type: integer
                       logMilliseconds:
