@@ -82,7 +82,7 @@ func (r *Reconciler) readNextAttempt(
 		return err
 	}
 	last := lastAttempt(*attempts)
-	running := last != nil && last.State == backup.AttemptRunning
+	running := last != nil && last.State == backup.AttemptRunning && !s.isOfEarlierRequest(*last)
 	if running && !last.SlowToStart {
 		if kind == task.Verify {
 			last.Message = "" // every Pod takes a moment to start
@@ -182,10 +182,22 @@ func (r *Reconciler) readJobs(ctx context.Context, from client.Reader, s *snapsh
 	}
 	for _, attempts := range [][]backup.Attempt{s.input.Saves, s.input.Deletes, s.input.Verifications} {
 		slices.SortFunc(attempts, func(a, b backup.Attempt) int {
-			return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.Job, b.Job))
+			return cmp.Or(cmp.Compare(s.rank(a), s.rank(b)), cmp.Compare(a.Job, b.Job))
 		})
 	}
 	return nil
+}
+
+// rank puts the verifications of earlier requests first, so that a terminating Job is not taken for the last attempt.
+func (s *snapshotState) rank(t backup.Attempt) int {
+	if s.isOfEarlierRequest(t) {
+		return 0
+	}
+	return t.Number
+}
+
+func (s *snapshotState) isOfEarlierRequest(t backup.Attempt) bool {
+	return t.Request != "" && t.Request != s.input.VerificationRequest
 }
 
 // currentTask returns the task that is due and its existing attempts, empty if none is due.

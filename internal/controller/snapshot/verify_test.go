@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -107,6 +108,47 @@ func TestInconclusiveVerificationKeepsTheLastResult(t *testing.T) {
 			}
 			if c := meta.FindStatusCondition(s.Status.Conditions, v1alpha2.ConditionVerified); c == nil || c.Status != want {
 				t.Errorf("Verified is %+v", c)
+			}
+		})
+	}
+}
+
+// requestVerification returns the name of the Job of the first attempt.
+func (w *world) requestVerification(request string) string {
+	w.t.Helper()
+	s := &v1alpha2.EtcdSnapshot{}
+	w.change(s, "now", func() { s.Annotations = map[string]string{v1alpha2.AnnotationVerify: request} })
+	w.settle()
+	return resource.AgentJobName("now", task.Verify, 1, request)
+}
+
+// keepAfterDeletion lets a Job outlast its deletion, as it does until its Pod has terminated.
+func (w *world) keepAfterDeletion(name string) {
+	w.t.Helper()
+	job := &batchv1.Job{}
+	w.change(job, name, func() { job.Finalizers = []string{metav1.FinalizerDeleteDependents} })
+}
+
+// The names of the Jobs have a digest of the request, so the two cases sort them in both orders.
+func TestTerminatingJobOfAnEarlierRequestDoesNotAffectAVerification(t *testing.T) {
+	for earlier, request := range map[string]string{"a": "b", "b": "a"} {
+		t.Run(request, func(t *testing.T) {
+			w, c := worldWithStoredSnapshot(t, nil), &v1alpha2.EtcdCluster{}
+			w.clock.SetTime(time.Now()) // the fake API server takes the time of a deletion from the real clock
+			old := w.requestVerification(earlier)
+			w.pod(old, workingAgent())
+			w.keepAfterDeletion(old)
+			w.change(c, "demo", func() { c.Spec.ServiceAccountName = "backup" })
+
+			job := w.requestVerification(request)
+			if got := w.job(job).Spec.Template.Spec.ServiceAccountName; got != "backup" {
+				t.Errorf("the Job has the ServiceAccount %q", got)
+			}
+			w.advance(2 * podEndTimeout)
+			w.endAgent(job, &task.Report{Succeeded: true, Proof: &task.ArchiveProof{Broken: true, Message: "a segment is missing"}})
+			w.settle()
+			if v := w.snapshot().Status.Verification; v == nil || v.Proof == nil || v.Proof.Outcome != v1alpha2.VerificationFailed {
+				t.Errorf("the verification lacks the failed proof: %+v", v)
 			}
 		})
 	}

@@ -120,7 +120,7 @@ type Snapshot struct {
 	ReusesStored           bool          // it adopts the snapshot that is already stored, instead of taking a new one
 	OnPVC                  bool          // its Jobs mount a PVC
 	Record                 SnapshotRecord
-	// Saves, Deletes and Verifications are the attempts whose Jobs exist, ordered by number.
+	// Saves, Deletes and Verifications are the attempts whose Jobs exist, ordered by number, after those of earlier requests.
 	Saves, Deletes, Verifications []Attempt
 	// Inherited is the Job with which version 0.5 of the operator began to take the snapshot. It is Outdated unless its agent is running.
 	Inherited           []Attempt
