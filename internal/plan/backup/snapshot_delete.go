@@ -25,14 +25,20 @@ func interruptAttempts(s Snapshot) (SnapshotDecision, bool) {
 		d.Record.Attempts = begun
 		return d, true
 	}
-	return s.stopFirstRunning(slices.Concat(s.Inherited, s.Saves, s.Verifications), reasons.Deleting, "stopping the running attempt")
+	verifications := s.withoutStuck(s.Verifications) // if one still runs, it only reads
+	return s.stopFirstRunning(slices.Concat(s.Inherited, s.Saves, verifications), reasons.Deleting, "stopping the running attempt")
+}
+
+// withoutStuck leaves out the attempts whose Jobs have been terminating for hangTimeout.
+func (s Snapshot) withoutStuck(attempts []Attempt) []Attempt {
+	isStuck := func(t Attempt) bool { return t.JobDeleting && s.Now.Sub(t.JobDeletingSince) > hangTimeout }
+	return slices.DeleteFunc(slices.Clone(attempts), isStuck)
 }
 
 // stopDeletion stops a running deletion of the stored data after deletionPolicy has changed to Retain. It waits at most hangTimeout for the
 // Job to terminate, because its node may never respond.
 func (s Snapshot) stopDeletion() (SnapshotDecision, bool) {
-	stuckTerminating := func(t Attempt) bool { return t.JobDeleting && s.Now.Sub(t.JobDeletingSince) > hangTimeout }
-	return s.stopFirstRunning(slices.DeleteFunc(slices.Clone(s.Deletes), stuckTerminating), reasons.DeletionStopped,
+	return s.stopFirstRunning(s.withoutStuck(s.Deletes), reasons.DeletionStopped,
 		"deletionPolicy is Retain now: stopping the deletion of the stored data, some of which may be gone")
 }
 

@@ -140,6 +140,12 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 		{"if the Job does not end, the message says what to do", with(func(s *Snapshot) {
 			s.Now, s.Saves = after(600), []Attempt{{Job: "s-1", Number: 1, JobDeleting: true, JobDeletingSince: noon}}
 		}), Nothing{}, "does not terminate: if its node is gone permanently"},
+		{"a verification is stopped first", with(func(s *Snapshot) { s.Verifications = []Attempt{{Job: "s-drill-1", Number: 1}} }),
+			DeleteJob{Job: "s-drill-1"}, ""},
+		{"a verification that does not terminate is not waited for, because it only reads", with(func(s *Snapshot) {
+			s.Now = after(600)
+			s.Verifications = []Attempt{{Job: "s-drill-1", Number: 1, State: AttemptFailed, JobDeleting: true, JobDeletingSince: noon}}
+		}), RunAgent{Kind: DeleteAgent, Number: 1}, ""},
 		{"a running deletion is waited for", with(func(s *Snapshot) { s.Deletes = deleteAttempt(AttemptRunning) }), Nothing{},
 			"s-delete-1"},
 		{"after the deletion the EtcdSnapshot goes", with(func(s *Snapshot) { s.Deletes = deleteAttempt(AttemptSucceeded) }),
