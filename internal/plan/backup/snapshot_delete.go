@@ -106,13 +106,13 @@ func (s Snapshot) removeFinalizer(last *Attempt) SnapshotDecision {
 // never end, because users can correct any cause, such as wrong CAs for the store. The next reconcile still comes within a minute, because
 // the namespace may be deleted in the meantime.
 func (s Snapshot) nextAfterDeleteAttempt(t *Attempt) SnapshotDecision {
-	switch {
+	switch old := slices.IndexFunc(s.Deletes, func(o Attempt) bool { return o.Job != t.Job && !o.JobDeleting }); {
 	case t.State == AttemptRunning:
 		return s.reportDeleting(t)
 	case t.State == AttemptSucceeded, t.NameConflict: // in a conflict, the stored object is not this snapshot's, and must stay
 		return s.removeFinalizer(t)
-	case len(s.Deletes) > 1 && !s.Deletes[0].JobDeleting: // only the last attempt is kept, for its container log
-		return s.take(DeleteJob{s.Deletes[0].Job})
+	case old >= 0: // only the last attempt is kept, for its container log
+		return s.take(DeleteJob{s.Deletes[old].Job})
 	}
 	message := fmt.Sprintf("the stored data could not be deleted: %s; %s", t.Message, keepDataHint)
 	pause := doubledDelay(t.Number, maxDeleteDelay)

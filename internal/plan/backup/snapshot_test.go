@@ -160,6 +160,13 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 		{"a failed deletion is reported with a remedy", with(func(s *Snapshot) { s.Deletes = deleteAttempt(AttemptFailed) }),
 			Nothing{},
 			"403; to keep the data and delete only the EtcdSnapshot, set deletionPolicy to Retain"},
+		{"failed Jobs do not pile up behind one that does not terminate", with(func(s *Snapshot) {
+			s.Deletes = []Attempt{
+				{Job: "s-delete-1", Number: 1, State: AttemptFailed, JobDeleting: true},
+				{Job: "s-delete-2", Number: 2, State: AttemptFailed},
+				{Job: "s-delete-3", Number: 3, State: AttemptFailed},
+			}
+		}), DeleteJob{Job: "s-delete-2"}, ""},
 		{"a failure with a time in the future is retried at once", with(func(s *Snapshot) {
 			s.Deletes = deleteAttempt(AttemptFailed)
 			s.Deletes[0].Ended = after(86400)
