@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -40,13 +41,21 @@ func (s *State) buildArchiving(now time.Time) (a plan.Archiving) {
 			a.Sealed = a.Sealed || notes.Sealed
 			a.Unsynced = a.Unsynced || (request != "" && notes.Synced != request)
 		case resource.IsArchiver(pod):
-			a.Down = true
+			a.Down = a.Down || !s.isReplacedArchiver(pod)
 		}
 	}
 	if (a.Sealed || a.Unsynced) && s.Cluster.Status.ObservedGeneration == s.Cluster.Generation {
 		a.Waited = timeSince(lastStepTime(s.Cluster), now)
 	}
 	return a
+}
+
+// isReplacedArchiver reports whether another archiver of the same schedule runs in place of a terminating one, which a dead node never
+// confirms as stopped.
+func (s *State) isReplacedArchiver(pod *corev1.Pod) bool {
+	return pod.DeletionTimestamp != nil && slices.ContainsFunc(s.archivePods, func(other corev1.Pod) bool {
+		return isRunningArchiver(&other) && other.Labels[v1alpha2.LabelSchedule] == pod.Labels[v1alpha2.LabelSchedule]
+	})
 }
 
 func isRunningArchiver(pod *corev1.Pod) bool {

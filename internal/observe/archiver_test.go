@@ -37,3 +37,31 @@ func TestPauseWaitsForARunningArchiverFromTheChangeOfTheSpecOn(t *testing.T) {
 		}
 	}
 }
+
+// On a dead node, an evicted archiver stays terminating until the Node returns or is deleted.
+func TestTerminatingArchiverIsDownOnlyUntilItsSuccessorRuns(t *testing.T) {
+	s := &State{Cluster: &v1alpha2.EtcdCluster{}}
+	successor := resource.Archiver(&v1alpha2.EtcdSnapshotSchedule{}, s.Cluster, resource.AgentIntent{})
+	successor.Status.Phase = corev1.PodRunning
+	evicted := successor.DeepCopy()
+	evicted.DeletionTimestamp = &metav1.Time{Time: time.Unix(1000, 0)}
+	pending := successor.DeepCopy()
+	pending.Status.Phase = corev1.PodPending
+	other := successor.DeepCopy()
+	other.Labels[v1alpha2.LabelSchedule] = "other"
+	for name, tc := range map[string]struct {
+		pods   []corev1.Pod
+		isDown bool
+	}{
+		"no successor":           {[]corev1.Pod{*evicted}, true},
+		"a pending successor":    {[]corev1.Pod{*evicted, *pending}, true},
+		"a running successor":    {[]corev1.Pod{*evicted, *successor}, false},
+		"another schedule's":     {[]corev1.Pod{*evicted, *other}, true},
+		"another one is pending": {[]corev1.Pod{*evicted, *successor, *pending}, true},
+	} {
+		s.archivePods = tc.pods
+		if got := s.buildArchiving(time.Unix(5000, 0)); got.Down != tc.isDown {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
