@@ -15,6 +15,11 @@ const componentSplitBrainDetector = "lookout"
 // SplitBrainDetectorName returns the name of the Pod with which a promoted cluster watches the archive of its former primary.
 func SplitBrainDetectorName(cluster string) string { return cluster + "-lookout" }
 
+// IsSplitBrainDetector reports whether a Pod watches the archive of a former primary.
+func IsSplitBrainDetector(pod *corev1.Pod) bool {
+	return pod.Labels[labelComponent] == componentSplitBrainDetector
+}
+
 // FormerArchive returns the former primary's archive, which the cluster followed as a standby. It is nil once spec.bootstrap is removed.
 func FormerArchive(c *v1alpha2.EtcdCluster) *v1alpha2.SnapshotLocation {
 	spec := RestoreOf(c)

@@ -110,10 +110,10 @@ func (r *Reconciler) ensurePod(ctx context.Context, c *v1alpha2.EtcdCluster) (cu
 	switch {
 	case apierrors.IsNotFound(err) && desired != nil:
 		err = client.IgnoreAlreadyExists(helperpod.Create(ctx, r.Client, desired))
-	case err != nil, !metav1.IsControlledBy(pod, c):
-	case helperpod.IsStuckTerminating(pod, r.Now()): // it only reads, so a second one is harmless
+	case err != nil:
+	case resource.IsSplitBrainDetector(pod) && helperpod.IsStuckTerminating(pod, r.Now()): // it only reads, so a second one is harmless
 		err = helperpod.ForceDelete(ctx, r.Client, pod)
-	case pod.DeletionTimestamp != nil:
+	case !metav1.IsControlledBy(pod, c), pod.DeletionTimestamp != nil:
 	case desired == nil, resource.HasEnded(pod), resource.NotesOf(pod).Digest != resource.NotesOf(desired).Digest:
 		err = helperpod.Delete(ctx, r.Client, pod)
 	default:

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/metrics"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -79,4 +80,21 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	g.Expect(kube.Update(ctx, c)).To(Succeed())
 	g.Expect(pass()).To(BeEmpty())
 	g.Expect(kube.Get(ctx, key, pod)).To(MatchError(ContainSubstring("not found")))
+}
+
+func TestDetectorOfADeletedClusterOnADeadNodeIsReplaced(t *testing.T) {
+	g, now := NewWithT(t), time.Unix(1_800_000_000, 0)
+	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "deleted"}}
+	at := v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Bucket: "etcd", Key: "old"}}
+	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Source: &at, Until: &v1alpha2.ArchiveTarget{}}}
+	c.Status.Promotion = &v1alpha2.PromotionStatus{}
+	old := resource.SplitBrainDetector(c, at, resource.AgentIntent{})
+	old.Spec.NodeName = kubetest.DeadNode
+	c.UID = "recreated"
+	kube := kubetest.NewClient(old)
+	r := &Reconciler{Client: kubetest.EvictFromDeadNode(kube, now.Add(-time.Minute)), Now: func() time.Time { return now }}
+	for range 2 {
+		g.Expect(r.ensurePod(t.Context(), c)).Error().To(Succeed())
+	}
+	g.Expect(metav1.IsControlledBy(kubetest.MustGet[corev1.Pod](t, kube, client.ObjectKeyFromObject(old)), c)).To(BeTrue())
 }
