@@ -13,7 +13,7 @@ import (
 const keepDataHint = "to keep the data and delete only the EtcdSnapshot, set deletionPolicy to Retain"
 
 // interruptAttempts stops the running attempts of an EtcdSnapshot that is being deleted, and waits until none can store anything
-// any more.
+// any more. The wait has a limit, because a schedule deletes one snapshot at a time.
 func interruptAttempts(s Snapshot) (SnapshotDecision, bool) {
 	if !s.Deleting {
 		return SnapshotDecision{}, false
@@ -25,20 +25,22 @@ func interruptAttempts(s Snapshot) (SnapshotDecision, bool) {
 		d.Record.Attempts = begun
 		return d, true
 	}
-	verifications := s.withoutStuck(s.Verifications) // if one still runs, it only reads
-	return s.stopFirstRunning(slices.Concat(s.Inherited, s.Saves, verifications), reasons.Deleting, "stopping the running attempt")
+	// A stuck Pod may still run on a partitioned node. A verification only reads, but a save could leave a file that nothing deletes.
+	isAbandoned := func(t Attempt) bool { return s.isStuck(t) && s.Now.After(t.EndsBy) }
+	saves := slices.DeleteFunc(slices.Concat(s.Inherited, s.Saves), isAbandoned)
+	verifications := slices.DeleteFunc(slices.Clone(s.Verifications), s.isStuck)
+	return s.stopFirstRunning(slices.Concat(saves, verifications), reasons.Deleting, "stopping the running attempt")
 }
 
-// withoutStuck leaves out the attempts whose Jobs have been terminating for hangTimeout.
-func (s Snapshot) withoutStuck(attempts []Attempt) []Attempt {
-	isStuck := func(t Attempt) bool { return t.JobDeleting && s.Now.Sub(t.JobDeletingSince) > hangTimeout }
-	return slices.DeleteFunc(slices.Clone(attempts), isStuck)
+// isStuck reports whether the Job of an attempt does not terminate, as on a dead node.
+func (s Snapshot) isStuck(t Attempt) bool {
+	return t.JobDeleting && s.Now.Sub(t.JobDeletingSince) > hangTimeout
 }
 
 // stopDeletion stops a running deletion of the stored data after deletionPolicy has changed to Retain. It waits at most hangTimeout for the
 // Job to terminate, because its node may never respond.
 func (s Snapshot) stopDeletion() (SnapshotDecision, bool) {
-	return s.stopFirstRunning(s.withoutStuck(s.Deletes), reasons.DeletionStopped,
+	return s.stopFirstRunning(slices.DeleteFunc(slices.Clone(s.Deletes), s.isStuck), reasons.DeletionStopped,
 		"deletionPolicy is Retain now: stopping the deletion of the stored data, some of which may be gone")
 }
 
@@ -52,7 +54,7 @@ func (s Snapshot) stopFirstRunning(attempts []Attempt, reason, message string) (
 	switch t := attempts[i]; {
 	case !t.JobDeleting:
 		d.Step = DeleteJob{t.Job}
-	case s.Now.Sub(t.JobDeletingSince) > hangTimeout:
+	case s.isStuck(t):
 		d.Message += "; the Job does not terminate: if its node is gone permanently, delete the Node or the Pod; " + keepDataHint
 	}
 	return d, true

@@ -135,11 +135,14 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 			s.Saves = []Attempt{{Job: "s-1", Number: 1, State: AttemptFailed, PodRemains: true}}
 		}), DeleteJob{Job: "s-1"}, ""},
 		{"the end of the attempt is waited for", with(func(s *Snapshot) {
-			s.Saves = []Attempt{{Job: "s-1", Number: 1, JobDeleting: true}}
+			s.Saves = []Attempt{{Job: "s-1", Number: 1, JobDeleting: true, JobDeletingSince: s.Now}}
 		}), Nothing{}, "s-1"},
 		{"if the Job does not end, the message says what to do", with(func(s *Snapshot) {
-			s.Now, s.Saves = after(600), []Attempt{{Job: "s-1", Number: 1, JobDeleting: true, JobDeletingSince: noon}}
+			s.Now, s.Saves = after(600), []Attempt{{Job: "s-1", Number: 1, JobDeleting: true, JobDeletingSince: noon, EndsBy: after(3600)}}
 		}), Nothing{}, "does not terminate: if its node is gone permanently"},
+		{"a save that does not terminate is only waited for until its deadline", with(func(s *Snapshot) {
+			s.Now, s.Saves = after(3601), []Attempt{{Job: "s-1", Number: 1, JobDeleting: true, JobDeletingSince: noon, EndsBy: after(3600)}}
+		}), RunAgent{Kind: DeleteAgent, Number: 1}, ""},
 		{"a verification is stopped first", with(func(s *Snapshot) { s.Verifications = []Attempt{{Job: "s-drill-1", Number: 1}} }),
 			DeleteJob{Job: "s-drill-1"}, ""},
 		{"a verification that does not terminate is not waited for, because it only reads", with(func(s *Snapshot) {
