@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/doctor"
 )
 
-// stock is what must not grow during the year.
+// stock is what is compared at the end of the year. The number of goroutines is a benchmark.
 type stock struct {
 	objects    map[string]map[string]int // by namespace and kind
 	segments   map[string]string         // the oldest one, by namespace

@@ -144,10 +144,18 @@ func (y *year) pass(event string, run func()) {
 	for _, c := range y.clusters {
 		c.awaitReady(3)
 		c.awaitAcks(c.load, 20)
+		c.expectWholeArchive()
 		y.t.Logf("%s: longest gap between writes %s; doctor warns of %q", c.namespace, c.load.Journal.TakeGap().Took, c.warnings())
 	}
 	y.api.awaitInformersAtEnd()
 	y.api.logFailures()
+}
+
+// expectWholeArchive does not wait for a gap to end, because gaps expire with the retention.
+func (c *yearCluster) expectWholeArchive() {
+	c.t.Helper()
+	c.Expect(c.getSchedule().Status.Continuous.Gaps).To(gomega.BeEmpty())
+	c.awaitArchiveReason("Following", 0)
 }
 
 // upgradeOperator also creates the third cluster.
@@ -198,6 +206,7 @@ func (y *year) loseNode() {
 	for i, c := range y.clusters {
 		(&busyCluster{cluster: c.cluster}).awaitReplaced(victims[i], v1alpha2.FailureNodeLost)
 		c.awaitReady(3)
+		c.expectWholeArchive() // before the deletion of the Node removes its Pods
 	}
 	first.Expect(testbed.DeleteNode(first.ctx, node)).To(gomega.Succeed())
 	first.Expect(testbed.ReinstallNode(first.ctx, node)).To(gomega.Succeed())
@@ -216,9 +225,6 @@ func (y *year) loseStore() {
 		c.Expect(c.warnings()).To(gomega.ContainElement(gomega.HavePrefix("ArchiveFailing")))
 	}
 	start()
-	for _, c := range y.clusters {
-		c.awaitArchiveReason("Following", 0)
-	}
 }
 
 func (y *year) awaitSpread() {
