@@ -45,8 +45,8 @@ func (k *kubelet) dataOfAgent(pod *corev1.Pod) string {
 func (k *kubelet) save(s *v1alpha2.EtcdSnapshot) {
 	for _, p := range k.processes {
 		if pod := k.w.podByUID(p.pod); p.Ready() && pod.UID != "" {
-			k.w.etcd.Copy(etcdArgs(pod).Volume, task.URI(task.LocationOf(s)))
-			_, _, _, s.Status.Artifact.Revision = k.w.etcd.LogEnd(etcdArgs(pod).Volume)
+			k.w.etcd.Copy(k.dataOfMember(pod), task.URI(task.LocationOf(s)))
+			_, _, _, s.Status.Artifact.Revision = k.w.etcd.LogEnd(k.dataOfMember(pod))
 		}
 	}
 }
@@ -159,10 +159,7 @@ func (k *kubelet) sourceOf(pod *corev1.Pod) (string, bool) {
 	}
 	switch {
 	case len(t.Endpoints) > 0 && runs(t.Endpoints[0].Member):
-		if resource.IsInheritedPod(from) { // in memory, and without a launcher that names the volume
-			return string(from.UID), true
-		}
-		return etcdArgs(from).Volume, true
+		return k.dataOfMember(from), true
 	case t.FromSender && runs(resource.SenderOf(pod).Name):
 		return k.dataOfAgent(from), true
 	case len(t.Endpoints) > 0, t.FromSender:

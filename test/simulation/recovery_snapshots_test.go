@@ -47,3 +47,14 @@ func TestUnusableSnapshotsAreNamedAndOlderOnesOffered(t *testing.T) {
 		}
 	}
 }
+
+func TestClusterOfVersion05InMemoryRecoversFromItsSnapshot(t *testing.T) {
+	w := newWorld(t, 1)
+	running(1, v1alpha2.StorageMediumMemory)(w)
+	inheritCluster(w)
+	w.waitFor("the cluster is taken over", func() bool { return isTakenOver(w) })
+	w.saveAndChange("saved", func(*v1alpha2.EtcdSnapshotStatus) {})
+	w.deletePod(w.members()[0].Name)
+	w.waitFor("a recovery is requested", w.acceptLoss)
+	w.awaitPhase(v1alpha2.RecoveryComplete)
+}
