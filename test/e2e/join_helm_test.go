@@ -75,6 +75,7 @@ func joinWithoutPolicy(t *testing.T) {
 	m.exemptFromPolicies()
 	m.onOutput = func(text string) {
 		if strings.Contains(text, "stop and remove the old") {
+			m.mayLoseLeader.Store(true) // the upgrade restarts the old members
 			m.await("the upgrade passes", func() { m.Expect(m.takeOwnership()).To(gomega.Succeed()) })
 			m.Expect(m.oldService().Spec.Selector).To(gomega.HaveKey("app.kubernetes.io/component"))
 		}

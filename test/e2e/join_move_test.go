@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,9 +15,11 @@ import (
 	"time"
 
 	"github.com/onsi/gomega"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -48,6 +51,8 @@ type move struct {
 	holder    *clientv3.Client // has the watch and the lease
 	watched   sync.Map         // keys
 	ended     chan string      // says why the watch or the lease has ended
+
+	mayLoseLeader atomic.Bool // the test stops members itself, so the watch may have to resume
 }
 
 func newMove(t *testing.T, namespace string) *move {
@@ -158,7 +163,7 @@ func (m *move) expectReachable(addresses ...string) {
 	}
 }
 
-// startClients starts the journal, one watch, and a lease of 15 s. The test never renews the last two.
+// startClients starts the journal, one watch, and a lease of 15 s. The test never grants the lease again.
 func (m *move) startClients(addresses ...string) {
 	m.t.Helper()
 	m.addresses.Store(&addresses)
@@ -180,19 +185,28 @@ func (m *move) startClients(addresses ...string) {
 		}
 		m.ended <- fmt.Sprintf("the lease has ended at %s, after %d renewals", time.Now().Format(time.TimeOnly), count)
 	}()
-	go func() {
-		var last error
-		for answer := range m.holder.Watch(m.ctx, "journal/", clientv3.WithPrefix(), clientv3.WithRev(lease.Revision)) {
-			for _, event := range answer.Events {
-				m.watched.Store(string(event.Kv.Key), true)
-			}
-			last = answer.Err()
-		}
-		m.ended <- fmt.Sprintf("the watch has ended at %s: %v", time.Now().Format(time.TimeOnly), last)
-	}()
+	go m.watchJournal(lease.Revision)
 	m.load = m.startLoadWith(func(ctx context.Context, j *traffic.Journal, keys string, _ traffic.Endpoints, _ traffic.Dialer) *traffic.Load {
 		return traffic.Start(ctx, j, keys, func(context.Context) ([]string, error) { return *m.addresses.Load(), nil }, m.connect)
 	})
+}
+
+// watchJournal records the journal's keys from a revision on. etcd's client closes a watch if it re-authenticates during an election.
+func (m *move) watchJournal(revision int64) {
+	var last error
+	for answer := range m.holder.Watch(m.ctx, "journal/", clientv3.WithPrefix(), clientv3.WithRev(revision)) {
+		for _, event := range answer.Events {
+			m.watched.Store(string(event.Kv.Key), true)
+			revision = event.Kv.ModRevision + 1
+		}
+		last = answer.Err()
+	}
+	etcdErr, _ := errors.AsType[rpctypes.EtcdError](last)
+	if m.mayLoseLeader.Load() && etcdErr.Code() == codes.Unavailable {
+		go m.watchJournal(revision)
+		return
+	}
+	m.ended <- fmt.Sprintf("the watch has ended at %s: %v", time.Now().Format(time.TimeOnly), last)
 }
 
 func (m *move) expectMembers(n int) {
