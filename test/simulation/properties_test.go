@@ -9,7 +9,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // The four properties know no feature. They are checked while faults and open changes last, from processes, Pods and nodes:
@@ -102,13 +104,29 @@ func (r *randomHistory) isWhole() bool {
 
 func (r *randomHistory) checkRepair(bound time.Duration) {
 	r.t.Helper()
-	r.expectWithin(bound, "a possible repair ends", func() bool { return r.isWhole() || r.asksForOutage() })
+	hasEnded := func() bool { return r.isWhole() || r.asksForOutage() }
+	r.expectWithin(bound, "a possible repair ends", func() bool { return hasEnded() || r.isRecoveringIntoOlderMinor() })
+	if !hasEnded() {
+		r.closeChanges()
+		r.expectWithin(bound, "the recovery ends with a correct spec", hasEnded)
+	}
 	if r.asksForOutage() {
 		r.pauseAndResume()
 		r.expectWithin(bound, "the repair ends after the advised outage", r.isWhole)
 	}
 	r.logf("the cluster is whole")
 	r.verify()
+}
+
+// isRecoveringIntoOlderMinor reports whether a recovery needs a correct spec: the last known good settings would undo the downgrade.
+func (r *randomHistory) isRecoveringIntoOlderMinor() bool {
+	c := stored[*v1alpha2.EtcdCluster](r.world)[0]
+	if resource.ActiveRecovery(c) == nil || c.Status.Template == nil {
+		return false
+	}
+	desired, _ := etcdversion.Parse(c.Spec.Version)
+	lastGood, _ := etcdversion.Parse(c.Status.Template.Version)
+	return desired.LessMinor(lastGood)
 }
 
 func (r *randomHistory) asksForOutage() bool {
