@@ -67,10 +67,15 @@ func (r *randomHistory) closeChanges() {
 	r.rolloutsBusy = false
 	r.sizes.pending = ""
 	r.canSave = func() bool { return r.countServing() > 0 }
-	r.setCompaction("")
 	if c := r.conditionOf(v1alpha2.ConditionAvailable); c != nil && strings.Contains(c.Message, "no space for a defragmentation") {
 		r.enlargeVolumes(nil)
 	}
+	r.correctSpec()
+}
+
+// correctSpec undoes the settings with which no member starts.
+func (r *randomHistory) correctSpec() {
+	r.setCompaction("")
 	r.change(func(s *clusterSpec) {
 		s.Storage.StorageClassName = nil
 		s.PriorityClassName = ""

@@ -107,7 +107,7 @@ func (r *randomHistory) checkRepair(bound time.Duration) {
 	hasEnded := func() bool { return r.isWhole() || r.asksForOutage() }
 	r.expectWithin(bound, "a possible repair ends", func() bool { return hasEnded() || r.isRecoveringIntoOlderMinor() })
 	if !hasEnded() {
-		r.closeChanges()
+		r.correctSpec()
 		r.expectWithin(bound, "the recovery ends with a correct spec", hasEnded)
 	}
 	if r.asksForOutage() {
