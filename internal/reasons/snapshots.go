@@ -35,7 +35,7 @@ var snapshots = []Reason{
 		"Correct the credentials or their policy: see [object stores](../operations/stores.md).",
 	},
 	{StoreMissing, "The bucket does not exist.",
-		"Create it, or correct the schedule. An EtcdSnapshot keeps its bucket: set its `deletionPolicy` to `Retain`, and delete it."},
+		"Create it, or correct the schedule. A manual snapshot keeps its bucket: set its `deletionPolicy` to `Retain`, and delete it."},
 	{StoreFull, "The store has no space left.", "Free space, or keep fewer snapshots."},
 	{StoreFailed, "The store returned another error.", "See the message and the store's logs."},
 	{ForeignObject, "Another object or file is already stored under the snapshot's name. The operator neither overwrites it nor retries.",

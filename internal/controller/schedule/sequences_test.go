@@ -88,3 +88,33 @@ func TestScheduleWithAnEndlessSnapshotIsNotReady(t *testing.T) {
 		t.Errorf("conditions are %s", ready)
 	}
 }
+
+func TestCorrectedDestinationGetsTheNextRun(t *testing.T) {
+	w := newWorld(t, "* * * * *", nil)
+	w.snapshotDuration = time.Hour
+	w.create(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "corrected"}})
+	w.run(90 * time.Second)
+	w.change(func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Destination.PVC.ClaimName = "corrected" })
+	w.run(2 * time.Minute)
+	if got := w.listSnapshots(); got != "08:01- 08:02-" {
+		t.Errorf("want one snapshot in progress for each destination, got %s", got)
+	}
+}
+
+func TestCorrectedBucketGetsABaseSnapshot(t *testing.T) {
+	w := newArchiveWorld(t)
+	w.expect("ArchiverStarting", 1)
+	w.answer(w.newest().Name, task.ArchiverState{CaughtUp: true, Stored: 1, NeedsSnapshot: 1})
+	w.expect("SnapshotNeeded", 1)
+	w.change(func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Destination.S3.Bucket = "corrected" })
+	w.settle()
+	w.answer(w.newest().Name, task.ArchiverState{CaughtUp: true, Stored: 1, NeedsSnapshot: 1})
+	w.expect("SnapshotNeeded", 1)
+	var buckets []string
+	for _, snapshot := range w.snapshots() {
+		buckets = append(buckets, snapshot.Spec.Destination.S3.Bucket)
+	}
+	if !slices.Equal(buckets, []string{"etcd", "corrected"}) {
+		t.Errorf("want one snapshot in progress for each bucket, got %v", buckets)
+	}
+}

@@ -322,7 +322,7 @@ func (a Archive) hasReplacement() bool {
 func takeBase(a Archive) ArchiveDecision {
 	needed := a.neededBase()
 	canTake := a.HasQuorum && !a.ClusterPaused && !a.Downgrading && !a.Obstacle.isBlocking()
-	if needed == 0 || !canTake || len(a.activeSnapshots()) > 0 {
+	if needed == 0 || !canTake || len(a.activeInStore()) > 0 {
 		return ArchiveDecision{}
 	}
 	interval := baseInterval

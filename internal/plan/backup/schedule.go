@@ -2,6 +2,7 @@ package backup
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
@@ -290,7 +291,7 @@ func (s Schedule) mayWrite() bool { return !s.Suspended && s.PrefixConflict == "
 // runObstacle returns why no snapshot is taken for a run, empty if one is.
 func (s Schedule) runObstacle(due time.Time) string {
 	late := s.Now.Sub(due).Truncate(time.Second)
-	active := s.activeSnapshots()
+	active := s.activeInStore()
 	switch {
 	case s.Deadline > 0 && late > s.Deadline:
 		return fmt.Sprintf("it is %s late, more than startingDeadlineSeconds (%d)", late, int64(s.Deadline.Seconds()))
@@ -352,6 +353,12 @@ func (s Schedule) activeSnapshots() (active []ScheduledSnapshot) {
 		}
 	}
 	return active
+}
+
+// activeInStore returns the active snapshots at the current destination. Only they hold up a new one: after a mistyped bucket is
+// corrected, its snapshot still retries until its deadline.
+func (s Schedule) activeInStore() []ScheduledSnapshot {
+	return slices.DeleteFunc(s.activeSnapshots(), func(o ScheduledSnapshot) bool { return !o.InStore })
 }
 
 // NextRun returns when the next snapshot is due, zero if none is.

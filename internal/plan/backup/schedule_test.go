@@ -26,7 +26,7 @@ func scheduleAt(minutes float64, change func(*Schedule)) Schedule {
 }
 
 func activeSnapshot(name string) ScheduledSnapshot {
-	return ScheduledSnapshot{Name: name, Created: eight}
+	return ScheduledSnapshot{Name: name, Created: eight, InStore: true}
 }
 
 func TestRunIsTakenOrSkipped(t *testing.T) {
