@@ -105,7 +105,7 @@ type EtcdSnapshotScheduleSpec struct {
 	StartingDeadlineSeconds *int64 `json:"startingDeadlineSeconds,omitempty"`
 
 	// ConcurrencyPolicy defines what happens if a snapshot is due while another one is unfinished: Forbid skips the new
-	// one, Allow starts it, Replace deletes the unfinished one.
+	// one if both have the same destination, Allow starts it, Replace deletes the unfinished one.
 	//
 	// +kubebuilder:default=Forbid
 	// +optional

@@ -62,6 +62,12 @@ func TestRunIsTakenOrSkipped(t *testing.T) {
 		"Allow takes a run while another snapshot is in progress": {1, func(s *Schedule) {
 			s.Overlap, s.Snapshots = OverlapAllow, []ScheduledSnapshot{activeSnapshot("a")}
 		}, TakeSnapshot{at(1)}, 0, ""},
+		"Forbid ignores a snapshot in progress at a former destination": {1, func(s *Schedule) {
+			s.Snapshots = []ScheduledSnapshot{{Name: "a", Created: eight, InStore: false}}
+		}, TakeSnapshot{at(1)}, 0, ""},
+		"Replace also replaces a snapshot in progress at a former destination": {1, func(s *Schedule) {
+			s.Overlap, s.Snapshots = OverlapReplace, []ScheduledSnapshot{{Name: "a", Created: eight, InStore: false}}
+		}, MarkForDeletion{"a"}, 0, "concurrencyPolicy is Replace"},
 		"Forbid does not wait forever for a snapshot that is being deleted": {1, func(s *Schedule) {
 			a := activeSnapshot("a")
 			a.DeletingSince = at(1).Add(-deletionTimeout)

@@ -107,8 +107,9 @@ spec:
               concurrencyPolicy:
                 default: Forbid
                 description: 'ConcurrencyPolicy defines what happens if a snapshot
-                  is due while another one is unfinished: Forbid skips the new one,
-                  Allow starts it, Replace deletes the unfinished one.'
+                  is due while another one is unfinished: Forbid skips the new one
+                  if both have the same destination, Allow starts it, Replace deletes
+                  the unfinished one.'
                 enum:
                 - Forbid
                 - Allow
