@@ -45,6 +45,23 @@ func TestPruningKeepsTheWindow(t *testing.T) {
 	}
 }
 
+// No pruner starts during a restore, but a running one goes on.
+func TestPruningDuringARestoreFailsOnlyAnExpiredPoint(t *testing.T) {
+	w := newWorld(t)
+	for revision := int64(5); revision <= 45; revision += 5 {
+		if w.storeUpTo(revision); revision%10 == 0 {
+			w.Snapshot()
+		}
+	}
+	expired := w.resolve(archive.Target{Time: second(27)})
+	retained := w.resolve(archive.Target{Time: second(35)})
+
+	must(w.a.Prune(t.Context(), second(35), nil, anyTimeline))
+
+	check(t, w.a.Check(t.Context(), retained))
+	refused(t, w.a.Check(t.Context(), expired), archive.ErrMissing, 20, 30)
+}
+
 func TestAnEarlierTimelineKeepsItsEndAndThenItsHighestRevision(t *testing.T) {
 	w, first, next := newWorld(t), keysOf(newKey()), keysOf(newKey())
 	w.Key = first.Current()
