@@ -7,7 +7,7 @@ generated=(api charts dist docs/reference)
 before=$(mktemp -d)
 trap 'rm -rf "$before"' EXIT
 
-cp -r --parents "${generated[@]}" "$before"
+cp -r --preserve=timestamps --parents "${generated[@]}" "$before"
 hack/generate.sh
 for path in "${generated[@]}"; do
 	if ! diff -ru "$before/$path" "$path"; then
@@ -15,3 +15,6 @@ for path in "${generated[@]}"; do
 		exit 1
 	fi
 done
+
+# Nothing has changed, so restore the modification times. Otherwise Go's test cache repeats every test that reads a generated file.
+find "${generated[@]}" -exec touch -r "$before/{}" {} \;
