@@ -10,6 +10,15 @@ import (
 
 func anyTimeline(archive.TimelineSummary) bool { return true }
 
+// storeFourSnapshots stores 45 revisions: a segment for every five, and a snapshot at every tenth.
+func (w *world) storeFourSnapshots() {
+	for revision := int64(5); revision <= 45; revision += 5 {
+		if w.storeUpTo(revision); revision%10 == 0 {
+			w.Snapshot()
+		}
+	}
+}
+
 func TestPruningKeepsTheWindow(t *testing.T) {
 	for name, c := range map[string]struct {
 		before      time.Time
@@ -28,11 +37,7 @@ func TestPruningKeepsTheWindow(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
 			w.folder.Locked = c.locked
-			for revision := int64(5); revision <= 45; revision += 5 {
-				if w.storeUpTo(revision); revision%10 == 0 {
-					w.Snapshot()
-				}
-			}
+			w.storeFourSnapshots()
 			for _, name := range c.gone {
 				w.remove(name)
 			}
@@ -48,11 +53,7 @@ func TestPruningKeepsTheWindow(t *testing.T) {
 // No pruner starts during a restore, but a running one goes on.
 func TestPruningDuringARestoreFailsOnlyAnExpiredPoint(t *testing.T) {
 	w := newWorld(t)
-	for revision := int64(5); revision <= 45; revision += 5 {
-		if w.storeUpTo(revision); revision%10 == 0 {
-			w.Snapshot()
-		}
-	}
+	w.storeFourSnapshots()
 	expired := w.resolve(archive.Target{Time: second(27)})
 	retained := w.resolve(archive.Target{Time: second(35)})
 
