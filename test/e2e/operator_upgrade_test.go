@@ -19,6 +19,7 @@ const (
 	releasedWithRecoveries = "c1fecffa"
 	releasedWithArchives   = "24e735b6"
 	releasedWithPromotions = "dc88e3a7"
+	releasedWithPatches    = "652f8ed4"
 )
 
 // deploy installs the operator of this tree, or that of a commit if settings contain RELEASE.
@@ -45,7 +46,7 @@ func deployRelease(t *testing.T, commit string, settings ...string) {
 // TestOperatorUpgradeRestartsNoMember creates clusters with each released operator and upgrades the operator. Members
 // must not restart, and everything that clusters need from the operator must continue to work.
 func TestOperatorUpgradeRestartsNoMember(t *testing.T) {
-	for _, commit := range []string{firstReleased, releasedWithRecoveries, releasedWithArchives, releasedWithPromotions} {
+	for _, commit := range []string{firstReleased, releasedWithRecoveries, releasedWithArchives, releasedWithPromotions, releasedWithPatches} {
 		t.Run(commit, func(t *testing.T) {
 			deployRelease(t, commit)
 			upgradeUnderClusters(t)
