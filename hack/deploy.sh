@@ -2,7 +2,7 @@
 # Installs the operator from the chart. Run by "make deploy".
 #
 #   KUBECONFIG unset: installs into the testbed, which must be running, with an image built from this tree.
-#   KUBECONFIG set:   installs into that cluster, with the image IMG, which its nodes must be able to pull.
+#   KUBECONFIG set:   installs into that cluster, with the image IMG, which its nodes must be able to pull. Refuses if Helm manages the operator.
 #
 # CHART_ARGS are additional arguments for the chart, for example "--set replicas=1".
 # RELEASE is a commit whose operator and chart are installed into the testbed instead. Use it to test an upgrade to this tree.
@@ -44,6 +44,14 @@ if [ -z "${KUBECONFIG:-}" ] || [ "$config" -ef "$testbed_config" ]; then
 elif [ -z "$image" ]; then
 	echo "deploy: set IMG to an image of the operator that the nodes of this cluster can pull, or run \"make install\"" >&2
 	exit 1
+else
+	# The apply below would force the chart's defaults over the values of a release. Only Helm sets this annotation.
+	releases=$(KUBECONFIG=$config "$kubectl" get deployments --all-namespaces --selector app.kubernetes.io/name=etcd-operator \
+		-o jsonpath='{.items[*].metadata.annotations.meta\.helm\.sh/release-name}')
+	if [ -n "$releases" ]; then
+		echo "deploy: this would overwrite the settings of the Helm release $releases: use \"make install\" or \"helm upgrade\"" >&2
+		exit 1
+	fi
 fi
 case ${image##*/} in
 *@*) settings+=(--set "image.repository=${image%@*}" --set "image.digest=${image##*@}") ;; # a tag before @ stays in the repository

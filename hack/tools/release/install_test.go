@@ -18,6 +18,7 @@ func newInstallRepository(t *testing.T) repository {
 			*nodeInfo*) printf 'arm64\narm64\n' ;;
 			*"-f -") cat >/dev/null ;;
 			"get crd etcdsnapshotschedules"*) echo "${SCHEDULES-$DEFINITION}" ;;
+			"get deployments"*release-name*) echo "$OWNER" ;;
 			"get crd"*release-name*) echo "$OWNER" ;;
 			"get crd"*) echo "$DEFINITION" ;;
 			*'!quickstart'*) echo "$FOREIGN" ;;
@@ -74,6 +75,14 @@ func TestDeployTellsTheChartAboutOpenShift(t *testing.T) {
 		if err != nil || strings.Contains(out, "--api-versions security.openshift.io/v1") != want {
 			t.Errorf("with %s: %v: %s", served, err, out)
 		}
+	}
+}
+
+func TestDeployLeavesAHelmReleaseAlone(t *testing.T) {
+	r := newInstallRepository(t)
+	out, err := r.tryMake("deploy IMG=registry.example/a:1 OWNER=prod")
+	if err == nil || !strings.Contains(out, "Helm release prod") || strings.Contains(r.run("cat", "calls"), "kubectl apply") {
+		t.Errorf("%v: %s", err, out)
 	}
 }
 
