@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -133,9 +134,17 @@ func BaseSnapshotSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 }
 
 // ArchivedSpec returns the spec that is stored with a backup of c, or nil if it is too large. It has the current volume size, and omits
-// one-time requests such as bootstrap and recovery.
+// one-time requests such as bootstrap and recovery. Of env and extraArgs it has only the names, because it is never encrypted.
 func ArchivedSpec(c *v1alpha2.EtcdCluster) json.RawMessage {
-	spec := c.Spec
+	spec := task.RecordedSpec{EtcdClusterSpec: c.Spec}
+	for _, v := range c.Spec.Env {
+		spec.Omitted = append(spec.Omitted, "env."+v.Name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Spec.ExtraArgs)) {
+		spec.Omitted = append(spec.Omitted, "extraArgs."+name)
+	}
+	spec.Env = nil
+	spec.ExtraArgs = nil
 	spec.Bootstrap = nil
 	spec.Recovery = nil
 	spec.Join = nil

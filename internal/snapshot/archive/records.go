@@ -77,6 +77,15 @@ func (r BaseRecord) ClusterSpec() (spec *v1alpha2.EtcdClusterSpec, err error) {
 	return spec, nil
 }
 
+// OmittedSettings names the settings of the cluster that its recorded spec lacks. ClusterSpec reports a spec that cannot be decoded.
+func (r BaseRecord) OmittedSettings() []string {
+	if spec, err := r.ClusterSpec(); spec == nil || err != nil {
+		return nil
+	}
+	recorded, _ := untrusted.Decode[task.RecordedSpec](r.Spec)
+	return recorded.Omitted
+}
+
 type versioned struct {
 	Format int `json:"format"`
 }

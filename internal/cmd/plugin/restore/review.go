@@ -61,6 +61,7 @@ func (r *restoreOptions) warningsText(prefix string) string {
 	all.addAccess(r.cluster)
 	all.addTrust(cmp.Or(r.cluster.Spec.TLS, &v1alpha2.EtcdClusterTLS{}))
 	all.addPods(&r.cluster.Spec)
+	all.addNames("the archive has no values for these settings of the source, so add them to the spec", r.archived.Record.OmittedSettings())
 	var out strings.Builder
 	for _, risk := range all {
 		out.WriteString(prefix + "Warning: " + printable.Line(risk) + ".\n")

@@ -31,8 +31,10 @@ type Source struct {
 	Now  time.Time
 	Tick time.Duration
 	// Key encrypts new objects, and Spec goes into the records of new snapshots.
-	Key      encryption.PublicKey
-	Spec     *v1alpha2.EtcdClusterSpec
+	Key  encryption.PublicKey
+	Spec *v1alpha2.EtcdClusterSpec
+	// RawSpec goes into those records unchanged, if Spec is nil.
+	RawSpec  json.RawMessage
 	Revision int64
 	Writer   *archive.Writer
 	// Delayed marks new changes as found in a catch-up.
@@ -263,6 +265,7 @@ func (s *Source) Pack(file, name string) (archive.BaseRecord, []byte) {
 		Checksum: fmt.Sprintf("sha256:%x", sha256.Sum256(stored)), EncryptedFor: string(s.Key.Name()),
 		Revision: s.Revision, ClusterID: s.stored.Timeline,
 	}
+	record.Spec = s.RawSpec
 	if s.Spec != nil {
 		record.Artifact.EtcdVersion = s.Spec.Version
 		record.Spec, err = json.Marshal(s.Spec)
