@@ -1,6 +1,7 @@
 package operator
 
 import (
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 
@@ -11,7 +12,7 @@ import (
 
 // withClientChain adds all wrappers around the Kubernetes clients of the controllers, from the inside out. Below the clients, each
 // HTTP request goes through the two transports of WrapTransports.
-func (d Dependencies) withClientChain() Dependencies {
+func (d Dependencies) withClientChain(proxySecret *corev1.Secret) Dependencies {
 	if d.process.Shard != nil { // nil in tests that inject their own clients
 		bare := d.Client
 
@@ -29,6 +30,11 @@ func (d Dependencies) withClientChain() Dependencies {
 
 	// Create omits an SELinux level that Kubernetes refuses.
 	d.Client = kube.WithSELinuxFallback(d.Client)
+
+	if proxySecret != nil {
+		// Create first provides the Secret with the proxy's credentials to a Pod that needs it.
+		d.Client = kube.WithSecretForPods(d.Client, d.APIReader, proxySecret)
+	}
 
 	// Get returns errDisabled for a disabled cluster.
 	d.APIReader = &disablingReader{d.APIReader}

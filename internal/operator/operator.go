@@ -6,6 +6,7 @@ import (
 	"context"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -59,7 +60,9 @@ type Operator struct {
 
 // New returns an operator with empty in-memory state. It does no I/O and starts no goroutine.
 func New(s Settings, d Dependencies) *Operator {
-	d = d.withClientChain()
+	var proxySecret *corev1.Secret
+	s.Proxy, proxySecret = resource.HideProxyCredentials(s.Proxy)
+	d = d.withClientChain(proxySecret)
 	o := &Operator{Observer: newObserver(s, d), settings: s, deps: d}
 	o.wireMembers(s, d)
 	o.wireAccess(s, d)

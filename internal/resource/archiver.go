@@ -253,7 +253,7 @@ func archivePod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, compo
 			resources.Limits[corev1.ResourceMemory] = archiverMemory
 		}
 	}
-	agent := agentContainer(in, encodeTask(t))
+	agent := agentContainer(in, t.Location, encodeTask(t))
 	agent.Resources = smallRequests(resources)
 	agent.VolumeMounts = []corev1.VolumeMount{{Name: volumeScratch, MountPath: task.ScratchRoot}}
 	pod := helperPod(clusterHelperMeta(c, "", component), helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs}, agent)

@@ -113,7 +113,7 @@ func CleanupPod(c *v1alpha2.EtcdCluster, pvc, directory string, in AgentIntent) 
 
 func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in AgentIntent) *corev1.Pod {
 	c = WithoutFailedSettings(c)
-	agent := agentContainer(in, encodeTask(t))
+	agent := agentContainer(in, t.Location, encodeTask(t))
 	agent.Resources = smallRequests(withoutUntriedRecommendation(c))
 	agent.Ports = nil
 	helper := helperIntent{members: withRecordedAccess(c), platformUserIDs: in.PlatformUserIDs, mountsPVC: t.Location.PVC != nil}

@@ -177,12 +177,13 @@ func StoreAccess(pod *corev1.Pod) string { return pod.Annotations[v1alpha2.Annot
 func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod, t task.Task, addAccess func(*corev1.PodSpec)) {
 	fetchPod := &corev1.PodSpec{Containers: []corev1.Container{fetchContainer(m, in, t)}, Volumes: []corev1.Volume{emptyDir(volumeScratch)}}
 	addAccess(fetchPod)
-	makeSecretsOptional(fetchPod)
 	fetch, etcd := &fetchPod.Containers[0], &pod.Spec.Containers[0]
+	fetch.Env = append(fetch.Env, proxyFor(t.Location, in.Proxy)...)
+	makeSecretsOptional(fetchPod)
 	if m.Spec.Restore.Access == v1alpha2.AccessRoot || m.Spec.InitialAuth == v1alpha2.RootWithPassword {
 		fetch.Env = append(fetch.Env, secretKeyEnv(task.EnvEtcdPassword, OperatorRootName(m.Spec.ClusterName), rootPassword, true))
 	}
-	fetch.Env = slices.Concat(fetch.Env, in.Proxy, launcherEnv())
+	fetch.Env = append(fetch.Env, launcherEnv()...)
 	pod.Spec.InitContainers = fetchPod.Containers // it also installs the launcher: another init container would delay the start
 	pod.Spec.Volumes = append(pod.Spec.Volumes, fetchPod.Volumes...)
 	etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: volumeScratch, MountPath: task.ScratchRoot})
@@ -195,8 +196,10 @@ func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod, t t
 // makeSecretsOptional lets the Pod start again after a restart of its node, even if the Secrets were deleted because
 // nothing needs them any more. The member controller checks that they exist before it creates the Pod.
 func makeSecretsOptional(pod *corev1.PodSpec) {
-	for i := range pod.Containers[0].Env {
-		pod.Containers[0].Env[i].ValueFrom.SecretKeyRef.Optional = new(true)
+	for _, v := range pod.Containers[0].Env {
+		if v.ValueFrom != nil {
+			v.ValueFrom.SecretKeyRef.Optional = new(true)
+		}
 	}
 	for _, v := range pod.Volumes {
 		if v.Projected == nil {

@@ -2,7 +2,6 @@ package resource
 
 import (
 	"path"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -32,7 +31,7 @@ const (
 // the snapshot as taskText says.
 func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.PodSpec {
 	helper := helperIntent{members: in.Members, platformUserIDs: in.PlatformUserIDs, mountsPVC: s.Spec.Destination.PVC != nil}
-	pod := helperSpec(helper, agentContainer(in, taskText))
+	pod := helperSpec(helper, agentContainer(in, s.Spec.Destination, taskText))
 	if in.Members == nil && in.Earlier != nil {
 		copyFields(&pod, in.Earlier, forHelperPods)
 	}
@@ -52,13 +51,13 @@ func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.
 	return pod
 }
 
-func agentContainer(in AgentIntent, taskText string) corev1.Container {
+func agentContainer(in AgentIntent, at v1alpha2.SnapshotLocation, taskText string) corev1.Container {
 	return corev1.Container{
 		Name:                     AgentContainer,
 		Image:                    in.OperatorImage,
 		ImagePullPolicy:          corev1.PullIfNotPresent,
 		Command:                  []string{operatorPath, "snapshot", string(in.Kind), "--task=" + taskText},
-		Env:                      slices.Clone(in.Proxy),
+		Env:                      proxyFor(at, in.Proxy),
 		SecurityContext:          containerSecurity(),
 		TerminationMessagePolicy: corev1.TerminationMessageReadFile,
 		TerminationMessagePath:   task.TerminationPath,

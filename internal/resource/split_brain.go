@@ -33,7 +33,7 @@ func FormerArchive(c *v1alpha2.EtcdCluster) *v1alpha2.SnapshotLocation {
 func SplitBrainDetector(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, in AgentIntent) *corev1.Pod {
 	c = ForBackups(c)
 	in.Kind = task.SplitBrainDetector
-	agent := agentContainer(in, encodeTask(task.Task{Location: at, Archive: &task.ArchiveSettings{ClusterUID: string(c.UID)}}))
+	agent := agentContainer(in, at, encodeTask(task.Task{Location: at, Archive: &task.ArchiveSettings{ClusterUID: string(c.UID)}}))
 	agent.Resources = smallRequests(agentResources(c.Spec.Resources, in.Kind))
 	meta := clusterHelperMeta(c, SplitBrainDetectorName(c.Name), componentSplitBrainDetector)
 	meta.Labels[v1alpha2.LabelSnapshotOf] = SnapshotLabel(c.Name)
