@@ -43,7 +43,8 @@ type StandbyComparison struct {
 	// +listType=atomic
 	// +optional
 	Ancestors []ArchivePoint `json:"ancestors,omitempty"`
-	// Newer are the ends of other timelines in the archive, with later writes that the standby lacks.
+	// Newer are the ends of other timelines in the archive, with later writes that the standby lacks. Once spec.standby is
+	// removed, timelines in the EtcdSnapshots of this cluster count too.
 	// +listType=atomic
 	// +optional
 	Newer []ArchivePoint `json:"newer,omitempty"`
@@ -71,6 +72,8 @@ const (
 const (
 	// AnnotationPromote on a standby promotes it, if the value is the UID of the EtcdCluster. A recreated cluster ignores it.
 	AnnotationPromote = "etcd-operator.cozystack.io/promote"
+	// PromoteForce as the value of AnnotationPromote lets the removal of spec.standby promote although writes may be lost.
+	PromoteForce = "force"
 	// AnnotationOverwriteAccess on a standby or a promoted cluster is "root-UID" or "all-UID": see Overwrite.
 	AnnotationOverwriteAccess = "etcd-operator.cozystack.io/overwrite-access"
 	// AnnotationPromoted on the Pod of a standby tells it to stop following, and to start etcd.

@@ -143,7 +143,8 @@ type EtcdClusterSpec struct {
 	Bootstrap *BootstrapSpec `json:"bootstrap,omitempty"`
 
 	// Standby makes a new cluster follow the archive in bootstrap.restore instead of serving. False promotes it, which is final.
-	// It has no effect once status.promotion is set.
+	// That waits until the primary is paused and no write can be lost, unless the annotation etcd-operator.cozystack.io/promote is "force".
+	// The field has no effect once status.promotion is set.
 	// +optional
 	Standby bool `json:"standby,omitempty"`
 

@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -32,6 +33,9 @@ type Observer struct {
 	Histories *Histories
 	// ReadFetch queries the container that fetches data, at the address of its Pod. It is nil if Pods cannot be reached.
 	ReadFetch func(ctx context.Context, ip string) (task.FetchState, error)
+	// NewerThanStandby finds the timelines that a standby lacks. If it is nil, they come from the status. It is injected, because the
+	// package that knows timelines needs the clients of all object stores.
+	NewerThanStandby func(cluster string, st *v1alpha2.StandbyStatus, snapshots []v1alpha2.EtcdSnapshot) []v1alpha2.ArchivePoint
 	// ClientURL returns the URL where a member is reached.
 	ClientURL func(*v1alpha2.EtcdMember) string
 	Now       func() time.Time
@@ -98,7 +102,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	o.readSpareTopology(ctx, unwatched, s)
 	o.matchExternal(ctx, s)
 	o.readStandby(ctx, s)
-	if err := o.readRecovery(ctx, from, s); err != nil {
+	if err := errors.Join(o.readNewerTimelines(ctx, from, s), o.readRecovery(ctx, from, s)); err != nil {
 		s.Close()
 		return nil, plan.Cluster{}, err
 	}

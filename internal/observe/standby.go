@@ -11,8 +11,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -56,6 +58,21 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 	case s.Standby.Reached != nil:
 		s.Standby.Comparison = cmp.Or(before.Comparison, &v1alpha2.StandbyComparison{})
 	}
+}
+
+// readNewerTimelines adds the newer timelines in the site's own EtcdSnapshots to s.Standby, while spec.standby asks for a promotion.
+func (o *Observer) readNewerTimelines(ctx context.Context, from client.Reader, s *State) error {
+	isCompared := s.Standby != nil && s.Standby.Reached != nil && s.Standby.Comparison != nil
+	if o.NewerThanStandby == nil || !isCompared || !resource.NeedsPromotionChecks(s.Cluster) {
+		return nil
+	}
+	var list v1alpha2.EtcdSnapshotList
+	if err := from.List(ctx, &list, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)); err != nil {
+		return listError(&list, err)
+	}
+	s.Standby = s.Standby.DeepCopy() // it may share the comparison with the cluster's status
+	s.Standby.Comparison.Newer = o.NewerThanStandby(s.Cluster.Name, s.Standby, list.Items)
+	return nil
 }
 
 func (s *State) hasOldStandbyPod() bool {
@@ -137,6 +154,11 @@ func (s *State) buildStandby() plan.Standby {
 		Promoted: s.Cluster.Status.Promotion != nil && resource.IsFirstBootstrap(s.Cluster), Paused: ptr.Deref(s.Cluster.Spec.Replicas, 1) == 0,
 		HasData: st.Reached != nil, Lag: time.Duration(st.LagSeconds) * time.Second, Problem: st.Message, DBSize: s.standbySize,
 		Compared: comparison.Since != nil, Obstacle: comparison.Obstacle, AuthOff: comparison.AuthOff,
+		NeedsChecks: resource.NeedsPromotionChecks(s.Cluster), Ended: st.Ended,
+		AcceptsLoss: s.Cluster.Annotations[v1alpha2.AnnotationPromote] == v1alpha2.PromoteForce,
+	}
+	if len(comparison.Newer) > 0 {
+		standby.NewerTimeline = comparison.Newer[0].Timeline
 	}
 	if standby.Unstarted {
 		changed := resource.FirstStartChanges(s.Cluster, s.Members[0].Object)

@@ -10,6 +10,7 @@ import (
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/authentication"
 	"github.com/cozystack/etcd-operator/internal/controller/certificate"
 	"github.com/cozystack/etcd-operator/internal/controller/cluster"
@@ -28,6 +29,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
 // Operator has the reconcilers of one process. To run them, use Register or Controllers.
@@ -76,6 +78,9 @@ func newObserver(s Settings, d Dependencies) *observe.Observer {
 		Dialer: d.Dialer, Peers: d.Peers, Certificates: d.Certificates, Locator: d.Locator, ReadFetch: d.ReadFetch,
 		Histories: observe.NewHistories(d.Clock), ClientURL: observe.ClientURL, AllowCustomization: s.AllowCustomization,
 		Images: s.EtcdImages,
+		NewerThanStandby: func(cluster string, st *v1alpha2.StandbyStatus, snapshots []v1alpha2.EtcdSnapshot) []v1alpha2.ArchivePoint {
+			return archive.NewerThanStandby(cluster, st, snapshots, nil)
+		},
 	}
 	if s.CanWatchNodes() {
 		observer.Global = d.Client

@@ -130,6 +130,7 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 	case "standby":
 		c.Restore.Wanted, c.Standby = true, standbyStates[a.Vals[0]]
 		c.Standby.Unstarted, c.Standby.PromotionRequested = c.Standby.Unstarted || c.Standby.Wanted, slices.Contains(a.Vals, "asked")
+		c.Standby.NeedsChecks, c.Standby.AcceptsLoss = slices.Contains(a.Vals, "by-spec"), slices.Contains(a.Vals, "forced")
 	case "restore":
 		c.Restore = Restore{Wanted: true}
 		if len(a.Vals) > 0 {

@@ -34,7 +34,15 @@ type Standby struct {
 	Compared bool   // its Pod has reported the primary's configuration for the PromotionCheck
 	Obstacle string // see PromotionCheck
 	AuthOff  bool   // the primary has authentication disabled
+
+	NeedsChecks   bool   // spec.standby was removed, so no command has checked the promotion
+	AcceptsLoss   bool   // the manifest forces the promotion
+	Ended         bool   // the primary has recently recorded that it stopped at the standby's point
+	NewerTimeline string // a timeline with later writes that the standby lacks
 }
+
+// forceRequest is the annotation with which a manifest accepts the loss of writes.
+const forceRequest = "etcd-operator.cozystack.io/promote: force"
 
 const (
 	// standbyGracePeriod lets a standby stay ready while its Pod restarts.
@@ -44,7 +52,8 @@ const (
 // IsBehind reports whether a standby has lagged behind the archive for a while.
 func (s Standby) IsBehind() bool { return s.Wanted && s.Lag >= standbyGracePeriod }
 
-// UnfitReason returns why the standby could not serve the primary's clients after a promotion, or an empty string.
+// UnfitReason returns why the standby could not serve the primary's clients after a promotion, or would lose their writes. It is empty
+// if neither is known.
 func (s Standby) UnfitReason() string {
 	switch {
 	case !s.Wanted:
@@ -64,7 +73,23 @@ func (s Standby) UnfitReason() string {
 	case s.Paused:
 		return "spec.replicas is 0, so the cluster would pause immediately: set it to the size of the running primary"
 	}
-	return ""
+	return s.lossRisk()
+}
+
+// lossRisk returns why the promotion that spec.standby asks for could lose writes, unless the user has accepted that.
+func (s Standby) lossRisk() string {
+	const force = "add the annotation \"" + forceRequest + "\" to the EtcdCluster"
+	switch {
+	case !s.NeedsChecks, s.AcceptsLoss:
+		return ""
+	case s.NewerTimeline != "":
+		return "the standby lacks the writes of the newer timeline " + s.NewerTimeline + ": restore that one instead; to discard it, " + force
+	case s.Ended && s.Compared:
+		return ""
+	case s.Problem != "":
+		return "the standby may lack writes of its primary: " + s.Problem + "; to fail over without them, " + force
+	}
+	return "the archive has no recent end record, so writes may be lost: pause the primary; if it is lost, " + force
 }
 
 // awaitPromotion keeps the standby member in sync with the spec, and promotes it on request once it is ready.
@@ -144,8 +169,9 @@ func dropReplacedStandby(c Cluster) (Decision, bool) {
 // promoteStandby records the promotion. It first waits until all problems are solved that could not be fixed after etcd has started.
 func promoteStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
+	failsChecks := s.NeedsChecks && s.UnfitReason() != ""
 	switch locksOut := s.Obstacle != "" && !s.AuthOff; {
-	case s.TLSPending, s.PendingSettings != "", s.Distrusts, locksOut:
+	case s.TLSPending, s.PendingSettings != "", s.Distrusts, locksOut, failsChecks:
 		return waitFor(reasons.StandbyUnfit, "the promotion is blocked: "+s.UnfitReason(), progress.RetryDelay)
 	case s.Loading:
 		return waitFor(reasons.Restoring, "the promotion is waiting for the initial data: "+s.Problem, progress.RetryDelay)

@@ -19,6 +19,8 @@ var standbyStates = map[string]Standby{
 	"unfit":      {Wanted: true, HasData: true, Compared: true, Obstacle: "set spec.tls.client"},
 	"open":       {Wanted: true, HasData: true, Compared: true, AuthOff: true, Obstacle: "set spec.auth.enabled to false"},
 	"compared":   {Wanted: true, HasData: true, Compared: true},
+	"ended":      {Wanted: true, HasData: true, Compared: true, Ended: true},
+	"overtaken":  {Wanted: true, HasData: true, Compared: true, Ended: true, NewerTimeline: "b2"},
 	"old":        {Wanted: true, HasData: true, ReachesStore: true, OldPod: true},
 	"large":      {Wanted: true, HasData: true, DBSize: 2000 << 20},
 	"restarting": {Wanted: true, HasData: true, Lag: 20 * time.Second, Problem: "its Pod does not answer"},

@@ -70,7 +70,8 @@ var clusters = []Reason{
 	{Restoring, "The first member is being created from the snapshot in `spec.bootstrap`.", ""},
 	{Standby, "The cluster follows an archive, and serves no clients until it is [promoted](../operations/standby.md).", ""},
 	{StandbyBehind, "A standby has not been able to follow its archive for a minute.", "Repair what the message names, or promote it."},
-	{StandbyUnfit, "If promoted, the standby could not serve the primary's clients.", "Apply the change in the message."},
+	{StandbyUnfit, "If promoted, the standby could not serve the primary's clients. Or `spec.standby` was removed, " +
+		"and the promotion could lose writes.", "Apply the change in the message."},
 	{AccessKept, "After a promotion, some users, roles or passwords are as on the former primary, and not as `spec.auth` declares them.",
 		"Update the spec and its Secrets. See [Access after a promotion](../operations/standby.md#access-after-a-promotion)."},
 	{FormerPrimaryRuns, "Split brain: a promoted cluster and its former primary are both running.",

@@ -23,9 +23,16 @@ func IsStandby(c *v1alpha2.EtcdCluster) bool {
 }
 
 // AsksForPromotion reports whether a user has requested the promotion, by removing spec.standby or with an annotation.
-func AsksForPromotion(c *v1alpha2.EtcdCluster) bool {
-	isAnnotated := c.UID != "" && c.Annotations[v1alpha2.AnnotationPromote] == string(c.UID)
-	return !c.Spec.Standby || isAnnotated
+func AsksForPromotion(c *v1alpha2.EtcdCluster) bool { return !c.Spec.Standby || isPromotedByCommand(c) }
+
+// NeedsPromotionChecks reports whether only spec.standby asks for the promotion of a standby. The operator then makes the checks of
+// "kubectl etcd promote".
+func NeedsPromotionChecks(c *v1alpha2.EtcdCluster) bool {
+	return IsStandby(c) && !c.Spec.Standby && !isPromotedByCommand(c)
+}
+
+func isPromotedByCommand(c *v1alpha2.EtcdCluster) bool {
+	return c.UID != "" && c.Annotations[v1alpha2.AnnotationPromote] == string(c.UID)
 }
 
 // OverwriteRequest returns the value of AnnotationOverwriteAccess for c.

@@ -117,7 +117,8 @@ func (s *pointBench) createFromArchive(name string, standby bool) {
 }
 
 func (s *pointBench) promote() {
-	s.must(s.Patch(s.t.Context(), s.cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"standby":null}}`))))
+	const failover = `{"metadata":{"annotations":{"` + v1alpha2.AnnotationPromote + `":"force"}},"spec":{"standby":null}}`
+	s.must(s.Patch(s.t.Context(), s.cluster, client.RawPatch(types.MergePatchType, []byte(failover))))
 }
 
 // holds reads the cluster, and reports whether a condition is true.

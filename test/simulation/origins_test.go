@@ -115,12 +115,13 @@ func (r *randomHistory) createStandby(size int32) {
 
 func (r *randomHistory) promote() {
 	r.logf("the standby is promoted")
+	request := string(r.cluster().UID)
 	if r.script.IntN(2) == 0 {
 		r.change(func(s *clusterSpec) { s.Standby = false })
-		return
+		request = v1alpha2.PromoteForce
 	}
 	c := r.cluster()
-	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationPromote, string(c.UID))
+	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationPromote, request)
 	r.must(r.store.Update(r.t.Context(), c))
 }
 
