@@ -2595,8 +2595,10 @@ spec:
                     && self == oldSelf.value()
               standby:
                 description: Standby makes a new cluster follow the archive in bootstrap.restore
-                  instead of serving. False promotes it, which is final. It has no
-                  effect once status.promotion is set.
+                  instead of serving. False promotes it, which is final. That waits
+                  until the primary is paused and no write can be lost, unless the
+                  annotation etcd-operator.cozystack.io/promote is "force". The field
+                  has no effect once status.promotion is set.
                 type: boolean
               storage:
                 default:
@@ -4190,8 +4192,9 @@ spec:
                 type: boolean
               highestRevision:
                 description: HighestRevision is an upper bound of the cluster's revisions
-                  so far, in steps of a million. After a recovery, all revisions are
-                  above it, so that clients never mistake old data for new.
+                  so far, in steps of a million, or 1 before the first key. After
+                  a recovery, all revisions are above it, so that clients never mistake
+                  old data for new.
                 format: int64
                 type: integer
               image:
@@ -5784,7 +5787,9 @@ spec:
                         x-kubernetes-list-type: atomic
                       newer:
                         description: Newer are the ends of other timelines in the
-                          archive, with later writes that the standby lacks.
+                          archive, with later writes that the standby lacks. Once
+                          spec.standby is removed, timelines in the EtcdSnapshots
+                          of this cluster count too.
                         items:
                           description: ArchivePoint is a point in an archive that
                             can be restored.
@@ -11777,7 +11782,7 @@ spec:
                 description: |-
                   Destination is where snapshots are stored, as <prefix>/<name>.db; compressed snapshots also end in .zst.
 
-                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the schedule or the cluster is deleted.
+                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots that retention keeps, and enlarges it as the snapshots grow, if the StorageClass allows that. It stays when the schedule or the cluster is deleted.
                 properties:
                   azure:
                     description: Azure is a location in Azure Blob Storage.
@@ -12144,8 +12149,9 @@ spec:
                     type: object
                 type: object
               retention:
-                description: Retention defines which snapshots are kept. Unset means
-                  all.
+                description: 'Retention defines which snapshots are kept. Unset means
+                  all, or the last ten for a new schedule without a destination: see
+                  status.defaultKeepLast.'
                 properties:
                   keepFor:
                     description: KeepFor is how long complete snapshots are kept,
@@ -12171,7 +12177,7 @@ spec:
                 description: |-
                   Schedule is when to take snapshots, for example "30 2 * * *".
 
-                  It has the five fields of cron, or is @hourly, @daily, @weekly, @monthly, @yearly, or @every with a duration of at least 10s, such as "@every 6h", counted from the creation of the schedule.
+                  It has the five fields of cron, or is @hourly, @daily, @weekly, @monthly, @yearly, or @every with a duration of at least 10s, such as "@every 6h", counted from the creation of the schedule. A first snapshot is taken as soon as the cluster has data.
                 maxLength: 256
                 minLength: 1
                 type: string
@@ -12439,6 +12445,13 @@ spec:
                       archived now.
                     type: string
                 type: object
+              defaultKeepLast:
+                description: DefaultKeepLast is how many snapshots are kept although
+                  spec.retention is unset. It is set for a schedule without a destination,
+                  unless that has kept all snapshots before, or finds snapshots that
+                  were taken with another retention.
+                format: int32
+                type: integer
               expectedSince:
                 description: ExpectedSince is the time since which snapshots have
                   been expected without interruption. It is unset while the schedule

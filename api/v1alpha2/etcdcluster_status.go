@@ -247,8 +247,8 @@ type EtcdClusterStatus struct {
 	// +optional
 	FirstData *FirstData `json:"firstData,omitempty"`
 
-	// HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all
-	// revisions are above it, so that clients never mistake old data for new.
+	// HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million, or 1 before the first key.
+	// After a recovery, all revisions are above it, so that clients never mistake old data for new.
 	// +optional
 	HighestRevision int64 `json:"highestRevision,omitempty"`
 

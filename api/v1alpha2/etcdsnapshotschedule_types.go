@@ -48,7 +48,8 @@ type EtcdSnapshotScheduleSpec struct {
 	// Schedule is when to take snapshots, for example "30 2 * * *".
 	//
 	// It has the five fields of cron, or is @hourly, @daily, @weekly, @monthly, @yearly, or @every with a duration of at
-	// least 10s, such as "@every 6h", counted from the creation of the schedule.
+	// least 10s, such as "@every 6h", counted from the creation of the schedule. A first snapshot is taken as soon as
+	// the cluster has data.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
@@ -73,7 +74,7 @@ type EtcdSnapshotScheduleSpec struct {
 	// Destination is where snapshots are stored, as <prefix>/<name>.db; compressed snapshots also end in .zst.
 	//
 	// Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots
-	// that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the
+	// that retention keeps, and enlarges it as the snapshots grow, if the StorageClass allows that. It stays when the
 	// schedule or the cluster is deleted.
 	//
 	// +optional
@@ -124,7 +125,8 @@ type EtcdSnapshotScheduleSpec struct {
 	// +optional
 	Resources corev1.ResourceRequirements `json:"resources,omitzero"`
 
-	// Retention defines which snapshots are kept. Unset means all.
+	// Retention defines which snapshots are kept. Unset means all, or the last ten for a new schedule without a destination:
+	// see status.defaultKeepLast.
 	//
 	// +optional
 	Retention *SnapshotRetention `json:"retention,omitempty"`
@@ -232,6 +234,11 @@ type EtcdSnapshotScheduleStatus struct {
 	// LastFailure is the message of the last failed snapshot.
 	// +optional
 	LastFailure string `json:"lastFailure,omitempty"`
+
+	// DefaultKeepLast is how many snapshots are kept although spec.retention is unset. It is set for a schedule without a destination,
+	// unless that has kept all snapshots before, or finds snapshots that were taken with another retention.
+	// +optional
+	DefaultKeepLast int32 `json:"defaultKeepLast,omitempty"`
 
 	// Missed is the number of snapshots that were skipped since the schedule was created.
 	// +optional

@@ -96,7 +96,7 @@ var Checks = []Check{
 	{"LeftoverCA", Advice, "Remove the CA there. If it is the last one of `additionalCASecretRef`, remove that field. " +
 		"No client loses access. Members may restart, one at a time.", leftoverCAs},
 	{"EvenSize", Advice, "Set `replicas` to an odd number. A cluster with one member less tolerates as many failures.", evenSize},
-	{"NoFirstSnapshot", Advice, "Take the first snapshot now: `kubectl etcd snapshot create CLUSTER`", noFirstSnapshot},
+	{"NoFirstSnapshot", Advice, "Wait for the schedule, or skip its queue: `kubectl etcd snapshot create CLUSTER`", noFirstSnapshot},
 	{"BackupNotVerified", Advice, "Set `verify` in the schedule that took it, or verify now: " +
 		"`kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
 	{"ArchiveGrows", Advice, "Set a retention: `kubectl etcd schedule set CLUSTER --keep-for 168h`. The credentials must allow deletes.",

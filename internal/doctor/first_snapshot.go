@@ -1,17 +1,15 @@
 package doctor
 
 import (
-	"fmt"
-
-	apiduration "k8s.io/apimachinery/pkg/util/duration"
-
+	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// noFirstSnapshot finds a cluster that has nothing to restore until its schedule first runs. As a warning, it would alert too often.
+// noFirstSnapshot finds a cluster with data whose schedule has not completed its first snapshot. As a warning, it would alert too often.
 func noFirstSnapshot(s *Subject) string {
 	canSave := s.PlannerInput.Want > 0 && !resource.IsStandby(s.Cluster) && !resource.IsJoining(s.Cluster)
-	if !canSave || s.Cluster.Status.LastSnapshot != nil || backupFailing(s) != "" {
+	isEmpty := s.Cluster.Status.HighestRevision == backup.EmptyRevision
+	if !canSave || isEmpty || s.Cluster.Status.LastSnapshot != nil || backupFailing(s) != "" {
 		return ""
 	}
 	for i := range s.Schedules {
@@ -20,8 +18,8 @@ func noFirstSnapshot(s *Subject) string {
 			continue
 		}
 		text := "there is no snapshot to restore yet"
-		if next := schedule.Status.NextScheduleTime; next != nil && next.After(s.Now) {
-			text += fmt.Sprintf("; the schedule %s runs in %s", schedule.Name, apiduration.HumanDuration(next.Sub(s.Now)))
+		if active := schedule.Status.Active; len(active) > 0 {
+			text += "; EtcdSnapshot " + active[0] + " is not complete"
 		}
 		return text
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	. "github.com/onsi/gomega"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
@@ -26,12 +25,15 @@ func TestAChangeThatWaitsForANodeIsReported(t *testing.T) {
 	}
 }
 
-func TestAScheduleThatHasNotRunIsNoBackupYet(t *testing.T) {
+func TestAnUnfinishedFirstSnapshotIsNoBackupYet(t *testing.T) {
 	g, s := NewWithT(t), healthy()
-	s.Schedules[0].Status.NextScheduleTime = &metav1.Time{Time: now.Add(20 * time.Hour)}
+	s.Schedules[0].Status.Active = []string{"nightly-1"}
 	g.Expect(noFirstSnapshot(s)).To(BeEmpty())
 	s.Cluster.Status.LastSnapshot = nil
-	g.Expect(noFirstSnapshot(s)).To(Equal("there is no snapshot to restore yet; the schedule nightly runs in 20h"))
+	g.Expect(noFirstSnapshot(s)).To(Equal("there is no snapshot to restore yet; EtcdSnapshot nightly-1 is not complete"))
+	s.Cluster.Status.HighestRevision = 1
+	g.Expect(noFirstSnapshot(s)).To(BeEmpty(), "an empty cluster has nothing to lose")
+	s.Cluster.Status.HighestRevision = 1_000_000
 	s.Cluster.Spec.Standby = true
 	g.Expect(noFirstSnapshot(s)).To(BeEmpty())
 }

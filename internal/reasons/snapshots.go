@@ -92,7 +92,7 @@ var snapshots = []Reason{
 // schedules explains the reasons in the conditions and Events of an EtcdSnapshotSchedule.
 var schedules = []Reason{
 	{SnapshotComplete, "The last snapshot is complete.", ""},
-	{NoSnapshotYet, "No snapshot has been due yet.", ""},
+	{NoSnapshotYet, "No snapshot is complete yet. The first one is taken as soon as the cluster has data.", ""},
 	{Suspended, "`spec.suspend` is true.", ""},
 	{ClusterPaused, "The cluster is paused, so no snapshots are taken.", ""},
 	{AccessRefused, "A promoted standby does not start: the operator could not authenticate to it.", "Apply the change in the message."},

@@ -36,6 +36,11 @@ func PrefixConflictMessage(s *v1alpha2.EtcdSnapshotSchedule) string {
 		s.Name, origin.Namespace, origin.URI, s.Namespace, s.Name, v1alpha2.AnnotationOrigin)
 }
 
+// IsNewSchedule reports whether no operator has reported on s yet. A schedule that Velero has restored only lacks its status.
+func IsNewSchedule(s *v1alpha2.EtcdSnapshotSchedule) bool {
+	return s.Status.ObservedGeneration <= 0 && !isRestoredByVelero(s)
+}
+
 // RecordScheduleOrigin updates AnnotationOrigin, unless s still points to the original's prefix. A PVC destination needs no annotation,
 // because other namespaces cannot write to it.
 func RecordScheduleOrigin(s *v1alpha2.EtcdSnapshotSchedule) {

@@ -189,6 +189,7 @@ func TestClusterRecoversFromItsLastSnapshot(t *testing.T) {
 	app := account{"app", "app-first"}
 	c.Expect(c.doAs(app, putKey("/app/a"))).To(gomega.Succeed())
 	c.runPlugin("schedule", "set", c.name, "--every", "12h", "--keep", "3")
+	c.await("the schedule has taken a first snapshot", func() { c.Expect(c.get().Status.LastSnapshot).NotTo(gomega.BeNil()) })
 	c.runPlugin("snapshot", "create", c.name, "--name", "last", "--wait")
 	c.await("the status has the snapshot", func() { c.Expect(c.get().Status.LastSnapshot).To(gomega.HaveField("Name", "last")) })
 	c.writePassword("root", "root-second")

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"net/url"
+	"slices"
 	"testing"
 	"time"
 
@@ -27,9 +28,9 @@ func TestScheduledSnapshotsSurviveFaultsUnderLoad(t *testing.T) {
 	d.Expect(err).NotTo(gomega.HaveOccurred())
 	relay := bed.NewRelay(t, server.Host)
 	at.S3.Endpoint = "http://" + relay.Address
-	made := time.Now()
 	d.schedule("* * * * *", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Destination = at })
-	first := made.Truncate(time.Minute).Add(time.Minute)
+	d.await("a first snapshot is complete", func() { d.Expect(d.snapshots(v1alpha2.SnapshotComplete)).NotTo(gomega.BeEmpty()) })
+	first := time.Now().Truncate(time.Minute).Add(time.Minute)
 	name := func(n int) string {
 		return "often-" + first.Add(time.Duration(n)*time.Minute).UTC().Format("20060102-150405")
 	}
@@ -65,10 +66,11 @@ func TestScheduledSnapshotsSurviveFaultsUnderLoad(t *testing.T) {
 	})
 
 	all := namesOf(d.snapshots())
-	for n := range all { // there are more than three if the waits above took longer than a minute
-		d.Expect(all[n]).To(gomega.Equal(name(n)))
+	runs := all[slices.Index(all, name(0)):]
+	for n := range runs { // there are more than three if the waits above took longer than a minute
+		d.Expect(runs[n]).To(gomega.Equal(name(n)))
 	}
-	d.Expect(len(all)).To(gomega.BeNumerically(">=", 3))
+	d.Expect(len(runs)).To(gomega.BeNumerically(">=", 3))
 	d.Expect(namesOf(d.snapshots(v1alpha2.SnapshotComplete))).To(gomega.Equal(all))
 	d.Expect(d.storedNames()).To(gomega.Equal(all))
 	for _, one := range all {

@@ -132,6 +132,19 @@ func TestScheduleTakesVerifiesAndRetainsSnapshots(t *testing.T) {
 	})
 }
 
+func TestScheduleTakesAFirstSnapshotOnceTheClusterHasData(t *testing.T) {
+	parallel(t, 1)
+	d := newBucketCluster(t, replicas(1), memory)
+	d.schedule("@yearly", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Destination = v1alpha2.SnapshotLocation{} })
+	d.awaitReady(1)
+	d.put("state", "first")
+	d.await("the schedule has a snapshot with the key", func() {
+		d.Expect(d.snapshots()).To(gomega.ConsistOf(gomega.HaveField("Status.Artifact", gomega.And(
+			gomega.Not(gomega.BeNil()), gomega.HaveField("Revision", gomega.BeNumerically(">", 1))))))
+	})
+	d.Expect(d.getSchedule().Status.DefaultKeepLast).To(gomega.BeEquivalentTo(10))
+}
+
 func TestSnapshotsAreTakenVerifiedDownloadedAndDeleted(t *testing.T) {
 	parallel(t, 3)
 	d := newBucketCluster(t, autoTLS, memory)

@@ -16,7 +16,9 @@ func TestUpgradeExerciseOfTheEtcdCourse(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, autoTLS, withVersion("3.5.35"))
 	claim, _ := w.createSharedPVC()
-	w.Expect(testbed.Create(w.ctx, w.yearlySchedule(claim))).To(gomega.Succeed())
+	schedule := w.yearlySchedule(claim)
+	schedule.Spec.Suspend = true // the upgrade would use its first snapshot
+	w.Expect(testbed.Create(w.ctx, schedule)).To(gomega.Succeed())
 	before := w.identity()
 	w.Expect(w.etcdctl("endpoint", "health", "--cluster")).To(gomega.HaveLen(3))
 	w.Expect(w.etcdctl("put", "course", "taken")).To(gomega.Equal([]string{"OK"}))

@@ -33,7 +33,7 @@ func TestMinorVersionIsUpgradedInMemory(t *testing.T) {
 	w.stopAndVerify(w.load)
 }
 
-// yearlySchedule returns a schedule that only defines where snapshots are stored. It takes none during a test.
+// yearlySchedule returns a schedule that defines where snapshots are stored. It has no run during a test.
 func (c *cluster) yearlySchedule(claim string) *v1alpha2.EtcdSnapshotSchedule {
 	o := &v1alpha2.EtcdSnapshotSchedule{}
 	o.Namespace, o.Name = c.namespace, "yearly"

@@ -69,7 +69,8 @@ var adviceCases = []adviceCase{
 	{"NoBackup suspended", given("", yearlySchedule, editSchedule("suspend", "true")),
 		does("Remove `suspend` from the EtcdSnapshotSchedule yearly", editSchedule("suspend", "null"))},
 	{"BackupOld", given("", oneSnapshot, daysPass(8)), runs("snapshot create")},
-	{"BackupOld two schedules", given("", oneSnapshot, yearlySchedule, continuousSchedule, daysPass(8)), runs("snapshot create")},
+	{"BackupOld two schedules", given("", oneSnapshot, yearlySchedule, continuousSchedule, (*admin).wait, daysPass(8)),
+		runs("snapshot create")},
 	{"SourceNotArchived", given("", continuousSchedule, edit("bootstrap.restore", "{orEmpty: true, "+otherArchive+"}")),
 		sets("bootstrap.restore.source", "{s3: {key: demo}}")},
 	{"OperatorDisabled", given("", func(a *admin) { a.annotate(map[string]string{v1alpha2.AnnotationReconcile: "disabled"}) }),
@@ -122,7 +123,7 @@ var adviceCases = []adviceCase{
 		a.user.writePassword("app")
 	}), does("Write only the password", func(a *admin) { a.user.setPassword("app") })},
 	{"EvenSize", given("replicas: 4"), sets("replicas", "3")},
-	{"NoFirstSnapshot", given("", yearlySchedule), runs("snapshot create")},
+	{"NoFirstSnapshot", given("", func(a *admin) { a.queuesScheduled = true }, yearlySchedule), runs("snapshot create")},
 	{"BackupNotVerified now", given("", oneSnapshot), runs("snapshot verify")},
 	{"BackupNotVerified schedule", given("", yearlySchedule, editSchedule("schedule", "'@every 24h'"), daysPass(1)),
 		does("Set `verify` in the schedule", editSchedule("verify", "{period: 24h}"))},

@@ -84,8 +84,9 @@ func TestAdviceOfEveryCheckIsAccountedFor(t *testing.T) {
 // admin runs "kubectl etcd doctor", and does what it says.
 type admin struct {
 	*mixed
-	finding  doctor.Finding
-	patience time.Duration // for a finding to begin or to end
+	queuesScheduled bool // the snapshots of schedules get no concurrency slot
+	finding         doctor.Finding
+	patience        time.Duration // for a finding to begin or to end
 
 	writesPerSecond int64 // of 1 KiB each; they show only in the metrics that the plugin reads
 }
@@ -110,6 +111,9 @@ func newAdmin(t *testing.T) *admin {
 			a.runIfDue("archive", client.ObjectKeyFromObject(s))
 		}
 		for _, s := range stored[*v1alpha2.EtcdSnapshot](a.world) {
+			if a.queuesScheduled && s.Labels[v1alpha2.LabelSchedule] != "" {
+				continue
+			}
 			a.runIfDue("snapshot", client.ObjectKeyFromObject(s))
 			a.runIfDue("last-snapshot", demo)
 			backups.runJobs()

@@ -29,7 +29,8 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 		changed func(*v1alpha2.EtcdSnapshotScheduleSpec) bool // checks the resulting schedule; may be nil
 	}{
 		"--every 30m --keep 3": {nil, "demo takes snapshots of demo: @every 30m0s, stored at pvc://demo-snapshots\n" +
-			"The next snapshot is due in 30m. Take a snapshot now with: kubectl etcd -n default snapshot create demo --like demo\n",
+			"A first snapshot is taken as soon as the cluster has data. The next one is due in 30m. " +
+			"Take a snapshot now with: kubectl etcd -n default snapshot create demo --like demo\n",
 			func(s *v1alpha2.EtcdSnapshotScheduleSpec) bool {
 				return s.Schedule == "@every 30m0s" && *s.Retention.KeepLast == 3 && s.Destination == (v1alpha2.SnapshotLocation{})
 			}},
@@ -93,9 +94,9 @@ func TestStatusSaysWhenTheFirstSnapshotComes(t *testing.T) {
 		change func(*v1alpha2.EtcdSnapshotSchedule)
 		want   string
 	}{
-		"soon":             {func(*v1alpha2.EtcdSnapshotSchedule) {}, "none yet; schedule nightly takes the first one in 29m"},
+		"soon":             {func(*v1alpha2.EtcdSnapshotSchedule) {}, "none yet; schedule nightly takes the first one as soon as the cluster has data"},
 		"now":              {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Status.Active = []string{"a"} }, "nightly is taking the first"},
-		"after a failure":  {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Status.ConsecutiveFailures = 1 }, "has failed, and retries in 29m"},
+		"after a failure":  {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Status.ConsecutiveFailures = 1 }, "has failed, and will retry"},
 		"never, suspended": {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Spec.Suspend = true }, "Backup     none; take snapshots with: "},
 	} {
 		s := demoState(3)

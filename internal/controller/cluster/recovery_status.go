@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
@@ -71,10 +72,14 @@ func recoveryProgress(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, now
 const revisionStep = 1_000_000
 
 func highestRevision(s *observe.State, before int64) int64 {
-	if now := s.Revision(); now > before {
+	switch now := s.Revision(); {
+	case now <= before:
+		return before
+	case now == backup.EmptyRevision: // not rounded, so that schedules see when the cluster gets data
+		return now
+	default:
 		return (now/revisionStep + 1) * revisionStep
 	}
-	return before
 }
 
 // quorumLossReasons are the reasons that the planner reports while the cluster has no quorum.

@@ -18,16 +18,26 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// createSnapshot creates the EtcdSnapshot of a scheduled run. Its name contains the time of the run, so one run cannot get two
+// createSnapshot creates the EtcdSnapshot of a run, or a first one. Its name contains the due time, so one run cannot get two
 // snapshots. It returns d, or another decision if the name is taken or Kubernetes rejects the EtcdSnapshot.
 func (r *Reconciler) createSnapshot(
-	ctx context.Context, s *scheduleState, d backup.ScheduleDecision, step backup.TakeSnapshot,
+	ctx context.Context, s *scheduleState, d backup.ScheduleDecision, due time.Time,
 ) (backup.ScheduleDecision, error) {
-	snapshot := buildSnapshot(s.schedule, step.Due)
+	r.enlargePVC(ctx, s)
+	snapshot := buildSnapshot(s.schedule, due)
+	_, isFirst := d.Step.(backup.TakeFirstSnapshot)
+	if isFirst {
+		snapshot.Annotations[v1alpha2.AnnotationFirstSnapshot] = "true"
+	}
+	if s.hasDefaultRetention {
+		snapshot.Annotations[v1alpha2.AnnotationDefaultRetention] = "true"
+	}
 	err := r.Client.Create(ctx, snapshot)
 	switch {
+	case apierrors.IsAlreadyExists(err) && isFirst: // the next second has another name
+		return backup.ScheduleDecision{Step: backup.Nothing{}, RequeueAfter: time.Second}, nil
 	case apierrors.IsAlreadyExists(err):
-		d.Step = backup.SkipRun(step)
+		d.Step = backup.SkipRun{Due: due}
 		d.Missed++
 		d.Reason = v1alpha2.ReasonNameTaken
 		d.Message = fmt.Sprintf("EtcdSnapshot %s already exists, so this run of the schedule takes no snapshot", snapshot.Name)
@@ -38,7 +48,7 @@ func (r *Reconciler) createSnapshot(
 	case err != nil:
 		return d, fmt.Errorf("create EtcdSnapshot %s: %w", snapshot.Name, err)
 	}
-	s.plan.Snapshots = append(s.plan.Snapshots, backup.ScheduledSnapshot{Name: snapshot.Name, Due: step.Due, Created: s.plan.Now})
+	s.plan.Snapshots = append(s.plan.Snapshots, backup.ScheduledSnapshot{Name: snapshot.Name, Due: due, Created: s.plan.Now, First: isFirst})
 	log.FromContext(ctx).Info("created EtcdSnapshot", "snapshot", snapshot.Name)
 	return d, nil
 }

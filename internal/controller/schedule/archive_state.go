@@ -11,7 +11,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -102,9 +101,9 @@ func (r *ArchiveReconciler) readSource(ctx context.Context, from client.Reader, 
 		return nil
 	}
 	a.Sync = resource.SyncRequest(c)
+	a.HasQuorum = hasQuorum(c)
 	a.Downgrading = !s.reader.SupportsVersion(c.Status.Version)
 	if available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable); available != nil {
-		a.HasQuorum = available.Status == metav1.ConditionTrue || available.Reason == v1alpha2.ReasonNoSpaceAlarm
 		a.Stopped = a.ClusterPaused && available.Reason == v1alpha2.ReasonPaused && available.ObservedGeneration == c.Generation
 	}
 	in := r.Agent

@@ -1,7 +1,9 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -22,7 +24,7 @@ import (
 // snapshots outlive the schedule and the cluster. If Kubernetes rejects the PVC, createPVC plans again and returns the new
 // decision instead of d.
 func (r *Reconciler) createPVC(ctx context.Context, s *scheduleState, d backup.ScheduleDecision) (backup.ScheduleDecision, error) {
-	size, _ := s.plan.PVCSize(databaseSize(s.cluster))
+	size, _ := s.plan.PVCSize(databaseSize(s.cluster), 0)
 	requests := corev1.ResourceList{corev1.ResourceStorage: *resource.NewQuantity(size, resource.BinarySI)}
 	pvc := &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{
@@ -46,15 +48,16 @@ func (r *Reconciler) createPVC(ctx context.Context, s *scheduleState, d backup.S
 	return d, nil
 }
 
-// enlargePVC enlarges the PVC that createPVC created if the snapshots to keep would no longer fit. A failure is only logged: a
-// snapshot that finds no space reports that itself.
+// enlargePVC enlarges the PVC that createPVC created if the snapshots would no longer fit. A failure is only logged: a snapshot that
+// finds no space reports that itself.
 func (r *Reconciler) enlargePVC(ctx context.Context, s *scheduleState) {
 	if _, operatorProvides := task.DestinationOf(s.schedule); !operatorProvides || s.cluster == nil {
 		return
 	}
-	pvc := &corev1.PersistentVolumeClaim{}
-	err := r.APIReader.Get(ctx, client.ObjectKey{Namespace: s.schedule.Namespace, Name: pvcName(s.schedule)}, pvc)
-	size, minimum := s.plan.PVCSize(databaseSize(s.cluster))
+	key, pvc := client.ObjectKey{Namespace: s.schedule.Namespace, Name: pvcName(s.schedule)}, &corev1.PersistentVolumeClaim{}
+	stored, err := r.storedBytes(ctx, key)
+	err = errors.Join(err, r.APIReader.Get(ctx, key, pvc))
+	size, minimum := s.plan.PVCSize(databaseSize(s.cluster), stored)
 	if err == nil && pvc.Spec.Resources.Requests.Storage().Value() < minimum {
 		larger := pvc.DeepCopy()
 		larger.Spec.Resources.Requests[corev1.ResourceStorage] = *resource.NewQuantity(size, resource.BinarySI)
@@ -64,6 +67,21 @@ func (r *Reconciler) enlargePVC(ctx context.Context, s *scheduleState) {
 		log.FromContext(ctx).Info("cannot enlarge the PersistentVolumeClaim for snapshots, taking the snapshot anyway",
 			"pvc", pvcName(s.schedule), "error", err)
 	}
+}
+
+// storedBytes returns the size of all snapshots on a PVC, including manual ones and those that users have taken out of the retention.
+func (r *Reconciler) storedBytes(ctx context.Context, pvc client.ObjectKey) (sum int64, err error) {
+	var all v1alpha2.EtcdSnapshotList
+	if err := r.Client.List(ctx, &all, client.InNamespace(pvc.Namespace)); err != nil {
+		return 0, fmt.Errorf("list EtcdSnapshots: %w", err)
+	}
+	for i := range all.Items {
+		at, artifact := all.Items[i].Spec.Destination.PVC, all.Items[i].Status.Artifact
+		if at != nil && at.ClaimName == pvc.Name && artifact != nil {
+			sum += cmp.Or(artifact.StoredBytes, artifact.SizeBytes)
+		}
+	}
+	return sum, nil
 }
 
 // pvcInterval is how often a healthy snapshot PVC is checked.

@@ -87,8 +87,9 @@ func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d backup.S
 	case backup.ProvidePVC:
 		return r.createPVC(ctx, s, d)
 	case backup.TakeSnapshot:
-		r.enlargePVC(ctx, s)
-		return r.createSnapshot(ctx, s, d, step)
+		return r.createSnapshot(ctx, s, d, step.Due)
+	case backup.TakeFirstSnapshot:
+		return r.createSnapshot(ctx, s, d, s.plan.Now.Truncate(time.Second))
 	case backup.MarkForDeletion:
 		object = s.snapshots[step.Snapshot]
 		err = r.markForDeletion(ctx, s.snapshots[step.Snapshot])

@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -19,15 +20,19 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// Builder watches schedules, their snapshots, and the specs of their clusters.
+// Builder watches schedules, their snapshots, and the specs of their clusters. It also sees when a cluster gets data.
 func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("schedule").
 		For(&v1alpha2.EtcdSnapshotSchedule{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))).
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf),
-			builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+			builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.Funcs{UpdateFunc: getsData}))).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+}
+
+func getsData(e event.UpdateEvent) bool {
+	return !hasData(e.ObjectOld.(*v1alpha2.EtcdCluster)) && hasData(e.ObjectNew.(*v1alpha2.EtcdCluster))
 }
 
 // Builder watches schedules, their snapshots, Pods and clusters, and the responses of their archivers.

@@ -31,6 +31,8 @@ type scheduleState struct {
 	cluster   *v1alpha2.EtcdCluster // nil if it does not exist
 	reader    task.Reader           // the keys and the etcd version that a restore would have now
 	plan      backup.Schedule
+
+	hasDefaultRetention bool // plan.Retention is not from the spec
 }
 
 func (r *Reconciler) readState(ctx context.Context, from client.Reader, key types.NamespacedName, now time.Time) (*scheduleState, error) {
@@ -56,7 +58,23 @@ func (r *Reconciler) readRelated(
 		return nil, err
 	}
 	r.readCapabilities(ctx, s)
-	return s, s.readSnapshots(ctx, from)
+	if err := s.readSnapshots(ctx, from); err != nil {
+		return nil, err
+	}
+	s.applyDefaultRetention()
+	return s, nil
+}
+
+func (s *scheduleState) applyDefaultRetention() {
+	_, operatorProvides := task.DestinationOf(s.schedule)
+	s.hasDefaultRetention = s.plan.HasDefaultRetention(backup.RetentionDefault{
+		Possible: operatorProvides && s.schedule.Spec.Retention == nil,
+		IsNew:    resource.IsNewSchedule(s.schedule),
+		Recorded: s.schedule.Status.DefaultKeepLast > 0,
+	})
+	if s.hasDefaultRetention {
+		s.plan.Retention.KeepLast = backup.DefaultKeepLast
+	}
 }
 
 // specSchedule converts an EtcdSnapshotSchedule into the input of the planner, still without its cluster and its snapshots.
@@ -112,8 +130,19 @@ func (s *scheduleState) readCluster(ctx context.Context, from client.Reader) err
 	s.plan.ClusterStandby = !s.plan.ClusterMissing && resource.IsStandby(cluster)
 	if !s.plan.ClusterMissing {
 		s.cluster = cluster
+		s.plan.ClusterHasData = hasData(cluster)
 	}
 	return nil
+}
+
+// hasData reports whether a cluster has had a key, and can send a snapshot.
+func hasData(c *v1alpha2.EtcdCluster) bool {
+	return c.Status.ClusterID != "" && c.Status.HighestRevision > backup.EmptyRevision && hasQuorum(c) && !resource.IsJoining(c)
+}
+
+func hasQuorum(c *v1alpha2.EtcdCluster) bool {
+	available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable)
+	return available != nil && (available.Status == metav1.ConditionTrue || available.Reason == v1alpha2.ReasonNoSpaceAlarm)
 }
 
 // readSnapshots reads the snapshots that have the schedule's label and are of its cluster. It marks those as needed that a cluster in
@@ -138,6 +167,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		planned := planSnapshot(snapshot)
 		planned.InStore = task.SameLocation(snapshot.Spec.Destination, destination)
 		planned.Base = prerequisite.IsBaseAt(snapshot, s.schedule.Spec.Destination)
+		planned.OfCluster = s.cluster != nil && resource.IsAncestor(s.cluster, snapshot)
 		s.checkRestorable(snapshot, &planned)
 		planned.UsedByRestore = slices.ContainsFunc(clusters.Items, func(c v1alpha2.EtcdCluster) bool {
 			return prerequisite.RestoresFrom(&c, snapshot)
@@ -182,17 +212,20 @@ func isStoreMissing(conditions []metav1.Condition) bool {
 // planSnapshot converts an EtcdSnapshot into the input of the planner.
 func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) backup.ScheduledSnapshot {
 	due, _ := time.Parse(time.RFC3339, snapshot.Annotations[v1alpha2.AnnotationScheduledAt]) // zero if the annotation is invalid
+	isFirst := snapshot.Annotations[v1alpha2.AnnotationFirstSnapshot] == "true"
 	planned := backup.ScheduledSnapshot{
 		Name:        snapshot.Name,
 		Due:         due,
-		Unscheduled: snapshot.Annotations[v1alpha2.AnnotationExtraBase] == "true",
+		First:       isFirst,
+		Unscheduled: isFirst || snapshot.Annotations[v1alpha2.AnnotationExtraBase] == "true",
 		Created:     snapshot.CreationTimestamp.Time,
 		Complete:    snapshot.Status.Phase == v1alpha2.SnapshotComplete,
 		Failed:      snapshot.Status.Phase == v1alpha2.SnapshotFailed,
 		EndedAt:     timeOf(snapshot.Status.CompletedAt),
 		DeletesData: snapshot.Spec.DeletionPolicy == v1alpha2.SnapshotDelete &&
 			controllerutil.ContainsFinalizer(snapshot, v1alpha2.FinalizerSnapshot),
-		DeletingSince: timeOf(snapshot.DeletionTimestamp),
+		DeletingSince:    timeOf(snapshot.DeletionTimestamp),
+		DefaultRetention: snapshot.Annotations[v1alpha2.AnnotationDefaultRetention] == "true",
 	}
 	_, planned.Copied = resource.OriginOf(snapshot)
 	if ready := meta.FindStatusCondition(snapshot.Status.Conditions, v1alpha2.ConditionReady); ready != nil {

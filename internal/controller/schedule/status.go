@@ -39,6 +39,10 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d backu
 	after.Status.NextScheduleTime = metaTime(s.plan.NextRun())
 	after.Status.LastScheduleTime = metaTime(s.lastRecordedRun(d.Step))
 	after.Status.Missed += d.Missed
+	after.Status.DefaultKeepLast = 0
+	if s.hasDefaultRetention {
+		after.Status.DefaultKeepLast = backup.DefaultKeepLast
+	}
 	after.Status.NeededKeys = s.neededKeys()
 	condition.NewWriter(&after.Status.Conditions, after.Generation, r.Now()).SetKStatus(ready)
 	if !equality.Semantic.DeepEqual(before.Status, after.Status) {

@@ -40,6 +40,8 @@ type world struct {
 	skew             time.Duration // how far the operator's clock is ahead of the API server's
 	writes           kubetest.Writes
 	revision         int64
+	clusterID        string // in new snapshots
+	snapshotBytes    int64
 	snapshotDuration time.Duration            // time that a snapshot takes
 	fails            func(due time.Time) bool // whether the snapshot of this run fails
 	created          []string                 // runs with an EtcdSnapshot, as hh:mm:ss
@@ -51,7 +53,7 @@ type world struct {
 func newWorld(t *testing.T, spec string, change func(*v1alpha2.EtcdSnapshotScheduleSpec)) *world {
 	t.Helper()
 	w := &world{t: t, recorder: events.NewFakeRecorder(10000), registry: prometheus.NewRegistry(), now: eight,
-		snapshotDuration: 5 * time.Second, fails: func(time.Time) bool { return false }}
+		clusterID: "1", snapshotDuration: 5 * time.Second, fails: func(time.Time) bool { return false }}
 	w.store = kubetest.NewClientBuilder().
 		WithStatusSubresource(&v1alpha2.EtcdSnapshotSchedule{}, &v1alpha2.EtcdSnapshot{}, &v1alpha2.EtcdCluster{}).Build()
 	w.Reconciler = &Reconciler{
@@ -207,7 +209,9 @@ func (w *world) finish(s *v1alpha2.EtcdSnapshot) {
 	} else {
 		w.revision++
 		s.Status.Phase = v1alpha2.SnapshotComplete
-		s.Status.Artifact = &v1alpha2.SnapshotArtifact{ClusterID: "1", Revision: w.revision, URI: "pvc://backup/" + s.Name, Checksum: "sha256:0"}
+		s.Status.Artifact = &v1alpha2.SnapshotArtifact{
+			ClusterID: w.clusterID, Revision: w.revision, SizeBytes: w.snapshotBytes, URI: "pvc://backup/" + s.Name, Checksum: "sha256:0",
+		}
 		key, _ := prerequisite.PublicKey(w.t.Context(), w.store, s.Namespace, s.Spec.Destination)
 		s.Status.Artifact.EncryptedFor = string(key.Name())
 		if key != "" {

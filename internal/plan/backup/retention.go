@@ -61,17 +61,15 @@ func (r Retention) String() string {
 }
 
 const (
-	// keptWithoutRule is how many snapshots PVCSize assumes if retention does not limit their number.
-	keptWithoutRule = 10
-	gib             = 1 << 30
+	gib = 1 << 30
 	// minExpected is the size that a new database is expected to reach, in bytes.
 	minExpected = 128 << 20
 )
 
-// PVCSize returns two sizes in bytes for the PersistentVolumeClaim that stores the snapshots of a database of the given size. minimum
-// holds the snapshots that retention keeps, plus one. target is at least twice that, in whole GiB. The controller creates a new PVC with
-// the target size, and enlarges an existing PVC to it once that PVC is below the minimum.
-func (s Schedule) PVCSize(database int64) (target, minimum int64) {
+// PVCSize returns two sizes in bytes for the PVC that has stored bytes of snapshots, and gets those of a database of the given size.
+// minimum holds the next snapshot beside those that retention keeps, and beside the stored ones. target is about twice that, in whole GiB.
+// The controller creates a new PVC with the target size, and enlarges an existing PVC to it once that PVC is below the minimum.
+func (s Schedule) PVCSize(database, stored int64) (target, minimum int64) {
 	young := int64(0)
 	if s.Retention.KeepFor > 0 && s.Next != nil {
 		for due := s.Next(s.Now); !due.IsZero() && due.Sub(s.Now) <= s.Retention.KeepFor && young < progress.MaxCountedRuns; due = s.Next(due) {
@@ -80,11 +78,13 @@ func (s Schedule) PVCSize(database int64) (target, minimum int64) {
 	}
 	kept := max(young, int64(s.Retention.KeepLast)) // young snapshots count for keepLast too
 	if kept == 0 {
-		kept = keptWithoutRule
+		kept = DefaultKeepLast
 	}
 	kept += s.countFormerClusters() // retention always keeps one snapshot of each former cluster
-	wanted := 2 * max(database, minExpected) * (kept + 1)
-	return max(gib, (wanted+gib-1)/gib*gib), database * (kept + 1)
+	used := stored + database
+	wanted := 2 * max(max(database, minExpected)*(kept+1), used)
+	withReserve := used + used/4 // the file system needs space too, and an expansion takes time
+	return max(gib, (wanted+gib-1)/gib*gib), max(database*(kept+1), withReserve)
 }
 
 // Expired returns the complete snapshots that no rule keeps, the oldest first.
@@ -92,6 +92,7 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	if s.Retention == (Retention{}) {
 		return nil
 	}
+	s.Snapshots = s.withoutLoneFirsts()
 	complete := s.Completed()
 	always := alwaysKept(complete)
 	kept := 0
@@ -113,7 +114,7 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	return expired
 }
 
-// countsForKeepLast excludes unrestorable snapshots and unscheduled base snapshots. Each restore causes an unscheduled one. If those
+// countsForKeepLast excludes unrestorable snapshots and unscheduled ones. Each restore causes an unscheduled one. If those
 // counted, a user who tries several restore points could push the snapshot that they need out of retention.
 func (s ScheduledSnapshot) countsForKeepLast() bool { return s.isRestorable() && !s.Unscheduled }
 

@@ -298,12 +298,12 @@ func TestPVCHasRoomForTheSnapshotsThatRetentionKeeps(t *testing.T) {
 		"the last five":                         {Retention{KeepLast: 5}, "", 5},
 		"those of an hour, one each minute":     {Retention{KeepFor: time.Hour}, "", 60},
 		"young ones count for keepLast as well": {Retention{KeepLast: 5, KeepFor: time.Hour}, "", 60},
-		"without rules, a default number":       {Retention{}, "", keptWithoutRule},
+		"without rules, a default number":       {Retention{}, "", DefaultKeepLast},
 		"one more for each former cluster":      {Retention{KeepLast: 5}, "a@1,c1 b@2,c1 c@3,c2 d@4,c3", 7},
 	} {
 		s := Schedule{Now: at(0), Retention: tc.keep, Snapshots: parseSnapshots(t, tc.snapshots)}
 		s.Next = func(after time.Time) time.Time { return after.Truncate(time.Minute).Add(time.Minute) }
-		if size, minimum := s.PVCSize(database); minimum != (tc.kept+1)*database || size != 2*minimum {
+		if size, minimum := s.PVCSize(database, 0); minimum != (tc.kept+1)*database || size != 2*minimum {
 			t.Errorf("%s: got a size of %d GiB and a minimum of %d GiB", name, size>>30, minimum>>30)
 		}
 	}

@@ -34,6 +34,7 @@ type Schedule struct {
 	ClusterMissing bool // the cluster does not exist or is being deleted
 	ClusterPaused  bool // the cluster is paused
 	ClusterStandby bool // the cluster only follows an archive
+	ClusterHasData bool // the cluster has a quorum, and has had a key
 	Disabled       bool // an annotation stops the operator for the cluster: backups continue, but none expires
 	ClusterID      string
 	Obstacle       Obstacle // something that the user has to provide before a snapshot can be stored
@@ -76,7 +77,11 @@ type ScheduledSnapshot struct {
 	InStore     bool   // it is stored at the current destination
 	Base        bool   // it is a base snapshot of the archive at the current destination
 	Copied      bool   // a backup tool has created it again, so Created says nothing about its age
-	Unscheduled bool   // it was taken because the archive lacked a base snapshot
+	Unscheduled bool   // it was taken for no run: the archive lacked a base snapshot, or it is First
+	First       bool   // it was taken because the schedule had no snapshot of the cluster's data
+	OfCluster   bool   // it has data of the current cluster, and not of a predecessor with the same name
+	// DefaultRetention means that it was taken while DefaultKeepLast applied.
+	DefaultRetention bool
 	// Unreadable means that a restore cannot use it now: the cluster's etcd is older, or the schedule's Secret lacks its key.
 	Unreadable bool
 	LostKey    string // its public key, if its own encryption Secret lacks the private key
@@ -129,6 +134,8 @@ type (
 	ProvidePVC struct{}
 	// TakeSnapshot creates the EtcdSnapshot of a run.
 	TakeSnapshot struct{ Due time.Time }
+	// TakeFirstSnapshot creates an EtcdSnapshot without waiting for a run.
+	TakeFirstSnapshot struct{}
 	// SkipRun records that no snapshot is taken for this run and those before it.
 	SkipRun struct{ Due time.Time }
 	// ResetRuns makes the schedule continue from the current time, after the clock was set back.
@@ -150,6 +157,7 @@ type (
 func (Nothing) scheduleStep()             {}
 func (ProvidePVC) scheduleStep()          {}
 func (TakeSnapshot) scheduleStep()        {}
+func (TakeFirstSnapshot) scheduleStep()   {}
 func (SkipRun) scheduleStep()             {}
 func (ResetRuns) scheduleStep()           {}
 func (MarkForDeletion) scheduleStep()     {}
@@ -182,7 +190,8 @@ func NextSchedule(s Schedule) ScheduleDecision {
 		decide func(Schedule) (ScheduleDecision, bool)
 	}{
 		{"delete-snapshots", deleteScheduleSnapshots}, {"finalizer", syncScheduleFinalizer}, {"claim", ensurePVC}, {"run", runSchedule},
-		{"new-store", verifyInNewStore}, {"verify", verifyNewest}, {"retention", deleteExpiredSnapshot}, {"access", updateAccess},
+		{"first", takeFirstSnapshot}, {"new-store", verifyInNewStore}, {"verify", verifyNewest}, {"retention", deleteExpiredSnapshot},
+		{"access", updateAccess},
 	}
 	for _, rule := range rules {
 		if d, decided := rule.decide(s); decided {

@@ -75,7 +75,7 @@ func (s Schedule) Due(r ScheduleRecord) (complete, verified time.Time) {
 	if s.VerificationPeriod > 0 {
 		verified = s.runAfter(lastVerified).Add(s.VerificationPeriod)
 	}
-	return s.runAfter(lastSuccess), verified
+	return s.nextSuccessDue(lastSuccess), verified
 }
 
 // runAfter returns the first run after t, or t itself if there will never be one, so that the missing snapshot counts as overdue.

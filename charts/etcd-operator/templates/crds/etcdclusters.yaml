@@ -2546,8 +2546,10 @@ spec:
                     && self == oldSelf.value()
               standby:
                 description: Standby makes a new cluster follow the archive in bootstrap.restore
-                  instead of serving. False promotes it, which is final. It has no
-                  effect once status.promotion is set.
+                  instead of serving. False promotes it, which is final. That waits
+                  until the primary is paused and no write can be lost, unless the
+                  annotation etcd-operator.cozystack.io/promote is "force". The field
+                  has no effect once status.promotion is set.
                 type: boolean
               storage:
                 default:
@@ -4141,8 +4143,9 @@ spec:
                 type: boolean
               highestRevision:
                 description: HighestRevision is an upper bound of the cluster's revisions
-                  so far, in steps of a million. After a recovery, all revisions are
-                  above it, so that clients never mistake old data for new.
+                  so far, in steps of a million, or 1 before the first key. After
+                  a recovery, all revisions are above it, so that clients never mistake
+                  old data for new.
                 format: int64
                 type: integer
               image:
@@ -5735,7 +5738,9 @@ spec:
                         x-kubernetes-list-type: atomic
                       newer:
                         description: Newer are the ends of other timelines in the
-                          archive, with later writes that the standby lacks.
+                          archive, with later writes that the standby lacks. Once
+                          spec.standby is removed, timelines in the EtcdSnapshots
+                          of this cluster count too.
                         items:
                           description: ArchivePoint is a point in an archive that
                             can be restored.

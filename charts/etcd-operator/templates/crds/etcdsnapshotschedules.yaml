@@ -142,7 +142,7 @@ spec:
                 description: |-
                   Destination is where snapshots are stored, as <prefix>/<name>.db; compressed snapshots also end in .zst.
 
-                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the schedule or the cluster is deleted.
+                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots that retention keeps, and enlarges it as the snapshots grow, if the StorageClass allows that. It stays when the schedule or the cluster is deleted.
                 properties:
                   azure:
                     description: Azure is a location in Azure Blob Storage.
@@ -509,8 +509,9 @@ spec:
                     type: object
                 type: object
               retention:
-                description: Retention defines which snapshots are kept. Unset means
-                  all.
+                description: 'Retention defines which snapshots are kept. Unset means
+                  all, or the last ten for a new schedule without a destination: see
+                  status.defaultKeepLast.'
                 properties:
                   keepFor:
                     description: KeepFor is how long complete snapshots are kept,
@@ -536,7 +537,7 @@ spec:
                 description: |-
                   Schedule is when to take snapshots, for example "30 2 * * *".
 
-                  It has the five fields of cron, or is @hourly, @daily, @weekly, @monthly, @yearly, or @every with a duration of at least 10s, such as "@every 6h", counted from the creation of the schedule.
+                  It has the five fields of cron, or is @hourly, @daily, @weekly, @monthly, @yearly, or @every with a duration of at least 10s, such as "@every 6h", counted from the creation of the schedule. A first snapshot is taken as soon as the cluster has data.
                 maxLength: 256
                 minLength: 1
                 type: string
@@ -804,6 +805,13 @@ spec:
                       archived now.
                     type: string
                 type: object
+              defaultKeepLast:
+                description: DefaultKeepLast is how many snapshots are kept although
+                  spec.retention is unset. It is set for a schedule without a destination,
+                  unless that has kept all snapshots before, or finds snapshots that
+                  were taken with another retention.
+                format: int32
+                type: integer
               expectedSince:
                 description: ExpectedSince is the time since which snapshots have
                   been expected without interruption. It is unset while the schedule

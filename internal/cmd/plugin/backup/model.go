@@ -122,7 +122,7 @@ func scheduleOf(s *v1alpha2.EtcdSnapshotSchedule) Schedule {
 	out := Schedule{
 		Name: s.Name, Namespace: s.Namespace, Cluster: s.Spec.ClusterRef.Name, Schedule: s.Spec.Schedule, TimeZone: s.Spec.TimeZone,
 		Suspended: s.Spec.Suspend, NextAt: s.Status.NextScheduleTime, LastSuccessAt: s.Status.LastSuccessfulTime,
-		LastVerifiedAt: s.Status.LastVerifiedTime, ConsecutiveFailures: s.Status.ConsecutiveFailures, Keeps: retentionText(s.Spec.Retention),
+		LastVerifiedAt: s.Status.LastVerifiedTime, ConsecutiveFailures: s.Status.ConsecutiveFailures, Keeps: retentionText(s),
 		Archive: ArchiveOf(s),
 	}
 	if ready := meta.FindStatusCondition(s.Status.Conditions, v1alpha2.ConditionReady); ready != nil {

@@ -57,6 +57,7 @@ func setScheduleCommand(s *cli.Session) *cobra.Command {
 		Use:   "set CLUSTER",
 		Short: "Take snapshots regularly, or change an existing schedule",
 		Long: `Take snapshots of a cluster regularly, or change the existing schedule. Settings without a flag stay as they are.
+A first snapshot is taken as soon as the cluster has data.
 
 Without --to, a new schedule stores its snapshots on a PVC that the operator creates, sized for the retained snapshots.
 The PVC is retained when the etcd cluster is deleted. To survive the loss of the whole Kubernetes cluster, store the
@@ -81,7 +82,7 @@ snapshots in a bucket.`,
 	flags.DurationVar(&r.every, "every", 0, "Time between two snapshots, for example 30m")
 	flags.StringVar(&r.cron, "cron", "", "Cron expression, for example \"0 2 * * *\"")
 	flags.StringVar(&r.zone, "time-zone", "", "Time zone of --cron, for example Europe/Berlin (default UTC)")
-	flags.Int32Var(&r.keep, "keep", 0, "How many snapshots are kept (default: all)")
+	flags.Int32Var(&r.keep, "keep", 0, "How many snapshots are kept (default: 10 without --to and --keep-for, else all)")
 	flags.DurationVar(&r.keepFor, "keep-for", 0, "How long snapshots are kept, for example 168h")
 	flags.DurationVar(&r.verifyEvery, "verify-every", 0, "How often the newest snapshot is restored into a temporary member, to verify it")
 	flags.BoolVar(&r.continuous, "continuous", false, "Also archive every change, for point-in-time recovery; =false turns it off")
@@ -173,6 +174,9 @@ func (r *scheduleOptions) report(schedule *v1alpha2.EtcdSnapshotSchedule) error 
 	next := "The schedule is suspended"
 	if due := NextRun(schedule, r.Clock.Now()); !due.IsZero() {
 		next = "The next snapshot is due in " + ui.Between(r.Clock.Now(), due)
+		if schedule.Status.LastSuccessfulSnapshot == "" {
+			next = "A first snapshot is taken as soon as the cluster has data. The next one is due in " + ui.Between(r.Clock.Now(), due)
+		}
 	}
 	if schedule.Spec.Continuous != nil && !schedule.Spec.Suspend {
 		next = "It also archives every change. See what can be restored with: kubectl etcd archive " + r.cluster.Name + "\n" + next

@@ -94,8 +94,12 @@ func schedulesText(schedules []Schedule, p ui.Page, now time.Time, all bool) str
 	return t.Render(p)
 }
 
-func retentionText(r *v1alpha2.SnapshotRetention) string {
-	if r == nil {
+func retentionText(s *v1alpha2.EtcdSnapshotSchedule) string {
+	r := s.Spec.Retention
+	switch {
+	case r == nil && s.Status.DefaultKeepLast > 0:
+		return fmt.Sprintf("last %d", s.Status.DefaultKeepLast)
+	case r == nil:
 		return "all"
 	}
 	var rules []string

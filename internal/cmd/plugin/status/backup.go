@@ -67,9 +67,9 @@ func (s *Cluster) findFirstSnapshot(schedules []v1alpha2.EtcdSnapshotSchedule, n
 		case len(schedule.Status.Active) > 0:
 			s.firstSnapshot = "schedule " + schedule.Name + " is taking the first one"
 		case schedule.Status.ConsecutiveFailures > 0:
-			s.firstSnapshot = "schedule " + schedule.Name + " has failed, and retries in " + ui.Between(now, due)
+			s.firstSnapshot = "schedule " + schedule.Name + " has failed, and will retry"
 		default:
-			s.firstSnapshot = "schedule " + schedule.Name + " takes the first one in " + ui.Between(now, due)
+			s.firstSnapshot = "schedule " + schedule.Name + " takes the first one as soon as the cluster has data"
 		}
 	}
 }
