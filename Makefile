@@ -118,7 +118,7 @@ release: $(TOOLS)/release $(TOOLS)/helm ## Make all files of a release in releas
 	hack/release.sh
 
 .PHONY: tag
-tag: $(TOOLS)/release ## Commit and tag the version of a release: VERSION=1.0.0; pushing the tag starts the release
+tag: $(TOOLS)/release ## Commit and tag the version of a release: VERSION=1.0.0 REGISTRY=registry.example/team; pushing the tag starts the release
 	hack/tag-release.sh
 
 .PHONY: publish

@@ -7,6 +7,7 @@
 #   kubectl-etcd_*, etcd-migrate_*      the programs for Linux, macOS and Windows; krew-etcd.yaml is the manifest for krew
 #   sbom.cdx.json, notes.md, checksums.txt
 #
+# REPOSITORY is the URL of the repository on GitHub that has the tag. Without it, alerts, charts and notes get no links to the manual.
 # "make publish" copies image and charts to the registry. Two runs for the same commit result in the same files.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -17,7 +18,7 @@ if [ "${CGO_ENABLED:-}" != 0 ]; then
 fi
 version=${VERSION:-}
 version=${version#v}
-bin/tools/release --check --version "$version" --registry "${REGISTRY:-}"
+bin/tools/release --check --version "$version" --registry "${REGISTRY:-}" --repository "${REPOSITORY:-}"
 commit=$(git rev-parse HEAD)
 changes=$(git status --porcelain --untracked-files=normal) # untracked files would be built into the release, too
 if [ -n "$changes" ]; then
@@ -50,7 +51,8 @@ for platform in darwin_amd64 darwin_arm64 windows_amd64; do
 done
 
 echo "==> Packing $out"
-bin/tools/release --version "$version" --registry "$REGISTRY" --commit "$commit" --date "$date" --programs "$programs" --out "$out"
+bin/tools/release --version "$version" --registry "$REGISTRY" --repository "${REPOSITORY:-}" \
+	--commit "$commit" --date "$date" --programs "$programs" --out "$out"
 chart=$out/etcd-operator-$version.tgz
 hack/render-chart.sh --set createNamespace=true "$chart" >"$out/install.yaml"
 hack/render-chart.sh --show-only 'templates/crds/*' "$chart" >"$out/crds.yaml"

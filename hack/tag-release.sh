@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Commits the version of a release, and tags it. Run by "make tag VERSION=1.0.0". Pushing the tag starts the release workflow.
+# Commits the version of a release, and tags it. Run by "make tag VERSION=1.0.0 REGISTRY=registry.example/team".
+# Pushing the tag starts the release workflow.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 version=${VERSION:-}
 version=${version#v}
-registry=${REGISTRY:-ghcr.io/cozystack}
+registry=${REGISTRY:-}
 bin/tools/release --check --version "$version" --registry "$registry"
 if [ -n "$(git status --porcelain)" ]; then
 	echo "tag: the working tree has changes: commit them first" >&2

@@ -19,6 +19,7 @@ jobs:
       attestations: write
     env:
       REGISTRY: ghcr.io/${{ github.repository_owner }}
+      REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
       VERSION: ${{ github.ref_name }}
     steps:
       - name: Delete unused SDKs, because a runner may have only 14 GB free

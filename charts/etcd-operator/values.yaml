@@ -146,8 +146,8 @@ alerts:
   enabled: false
   # Labels of the PrometheusRule.
   labels: {}
-  # Base URL of the alerts' runbook links: the manual's directory docs/operations.
-  manual: https://github.com/cozystack/etcd-operator/blob/main/docs/operations
+  # Base URL of the alerts' runbook links: the manual's directory docs/operations. Empty means no links. A release sets it.
+  manual: ""
   # Hours until the alert EtcdSnapshotOverdue, after a scheduled snapshot was due and is not complete.
   snapshotWithinHours: 2
   # Hours until the alert EtcdSnapshotNotVerified, after a verified snapshot was due.

@@ -245,7 +245,7 @@ func query(t *testing.T, expr string, metrics series) promql.Vector {
 // renderAlerts returns the expressions of a chart's alerts by their names. It also checks the runbook link of each alert.
 func renderAlerts(t *testing.T, chart string, args ...string) map[string]string {
 	t.Helper()
-	args = append(args, "--set", "alerts.enabled=true", "../../charts/"+chart)
+	args = append(args, "--set", "alerts.enabled=true,alerts.manual=https://git.example/docs/operations", "../../charts/"+chart)
 	out, err := exec.Command("../../hack/render-chart.sh", args...).Output()
 	if err != nil {
 		t.Fatalf("render the chart: %v", err)

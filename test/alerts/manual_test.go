@@ -49,6 +49,16 @@ func TestRulesOnlyLinkToRunbooksInTheConfiguredManual(t *testing.T) {
 	}
 }
 
+func TestRulesHaveNoLinksWithoutAManual(t *testing.T) {
+	for _, chart := range []string{"etcd-operator", "etcd-cluster"} {
+		out, err := exec.Command("../../hack/render-chart.sh", "--set", "alerts.enabled=true",
+			"--show-only", "templates/alerts.yaml", "../../charts/"+chart).Output()
+		if err != nil || strings.Contains(string(out), "runbook") {
+			t.Errorf("the rules of %s have links, or cannot be rendered: %v", chart, err)
+		}
+	}
+}
+
 // TestDashboardsHaveValidQueries replaces the variables of Grafana, and parses each query.
 func TestDashboardsHaveValidQueries(t *testing.T) {
 	files, err := filepath.Glob("../../charts/etcd-operator/dashboards/*.json")

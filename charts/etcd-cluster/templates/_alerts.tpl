@@ -5,7 +5,9 @@
 {{- range $groups }}
 {{- range .rules }}
 {{- $_ := unset . "runbook" }}
+{{- if $.Values.alerts.manual }}
 {{- $_ = set .annotations "runbook_url" (printf "%s#%s" $page (lower .alert)) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- toYaml $groups }}
@@ -179,10 +181,12 @@
       labels: {severity: warning}
       annotations:
         summary: "The standby {{ $cluster }} would not serve after a promotion"
-        description: "It differs from its primary. The condition Ready of the EtcdCluster names the required spec change."
+        description: "It differs from its primary, or may lack writes. The condition Ready of the EtcdCluster names the required change."
       runbook:
-        when: A standby [differs from its primary](../operations/standby.md#keep-it-like-the-primary), and is not ready for a failover.
-        impact: It would not serve after a promotion.
+        when: |-
+          A standby [differs from its primary](../operations/standby.md#keep-it-like-the-primary), and is not ready for a failover.
+          Or `standby` was removed from its manifest, and the [promotion](../operations/standby.md#promote-from-git) is blocked.
+        impact: It would not serve after a promotion, or would lose writes.
         confirm: kubectl etcd status CLUSTER -n NAMESPACE
         fix: Make the change that its condition `Ready` names. A standby never copies changes of the primary's spec.
     - alert: EtcdTwoPrimaries
@@ -309,7 +313,7 @@
       runbook:
         when: |-
           A snapshot has been due for more than `alerts.snapshotWithinHours` ({{ .Values.alerts.snapshotWithinHours }}) hours, and
-          none has completed.
+          none has completed. The first snapshot is due as soon as the cluster has data.
         impact: A restore of the last snapshot would lose more writes than planned.
         confirm: kubectl describe etcdsnapshotschedule SCHEDULE -n NAMESPACE
         fix: |-

@@ -5,6 +5,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"strconv"
 
 	"helm.sh/helm/v3/pkg/chart/loader"
 )
@@ -18,13 +19,17 @@ type change struct {
 
 // writeCharts packages both charts. It puts the version and the registry of this release into their values, links and instructions.
 func (r release) writeCharts() error {
-	manual := "/blob/v" + r.version + "/" // the manual of this version
 	common := []change{
 		{"Chart.yaml", regexp.MustCompile(`(?m)^version: .*$`), "version: " + r.version},
 		{"Chart.yaml", regexp.MustCompile(`(?m)^appVersion: .*$`), fmt.Sprintf("appVersion: %q", r.version)},
-		{"values.yaml", regexp.MustCompile(`/blob/main/`), manual},
-		{"README.md", regexp.MustCompile(`/blob/main/`), manual},
 		{"README.md", regexp.MustCompile(`# in a checkout of the repository\n`), ""},
+	}
+	if r.repository != "" {
+		manual := strconv.Quote(r.tree() + "docs/operations")
+		common = append(common,
+			change{"values.yaml", regexp.MustCompile(`(?m)^  manual: ""$`), "  manual: " + manual},
+			change{"README.md", regexp.MustCompile("`alerts.manual` \\| "), "`alerts.manual` | `" + manual + "`"},
+			change{"README.md", regexp.MustCompile(`\]\(\.\./\.\./`), "](" + r.tree()})
 	}
 	address := func(chart string) string {
 		return "oci://" + r.registry + "/charts/" + chart + " --version " + r.version

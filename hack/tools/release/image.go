@@ -87,7 +87,7 @@ func (r release) imageFor(arch string) (v1.Image, error) {
 		"org.opencontainers.image.title":    "etcd-operator",
 		"org.opencontainers.image.version":  r.version,
 		"org.opencontainers.image.revision": r.commit,
-		"org.opencontainers.image.source":   source,
+		"org.opencontainers.image.source":   r.source(),
 		"org.opencontainers.image.licenses": "Apache-2.0",
 	}}
 	return mutate.ConfigFile(image, config)

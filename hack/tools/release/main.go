@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -15,17 +16,18 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 )
 
-// source is where people find the project.
-const source = "https://github.com/cozystack/etcd-operator"
+// home is where people find the project, unless a release names its repository.
+const home = "https://github.com/cozystack/etcd-operator"
 
 // release describes the release to pack, as the flags give it.
 type release struct {
-	version  string // without a leading v
-	registry string // with the folder of the images, for example registry.example/team
-	commit   string
-	date     time.Time
-	programs string // folder with a folder of programs for each platform, such as linux_amd64
-	out      string // folder for the files
+	version    string // without a leading v
+	registry   string // with the folder of the images, for example registry.example/team
+	repository string // URL of the repository that has the tag; may be empty
+	commit     string
+	date       time.Time
+	programs   string // folder with a folder of programs for each platform, such as linux_amd64
+	out        string // folder for the files
 
 	architectures []string // of the image
 	checkOnly     bool
@@ -69,6 +71,7 @@ func parse(args []string) (release, error) {
 	flags := flag.NewFlagSet("release", flag.ContinueOnError)
 	flags.StringVar(&r.version, "version", "", "version, for example 1.0.0")
 	flags.StringVar(&r.registry, "registry", "", "registry of the images, with their folder")
+	flags.StringVar(&r.repository, "repository", "", "URL of the repository that has the tag")
 	flags.StringVar(&r.commit, "commit", "", "commit that the programs were built from")
 	date := flags.String("date", "", "date of the commit")
 	flags.StringVar(&r.programs, "programs", "", "folder of the compiled programs")
@@ -85,6 +88,10 @@ func parse(args []string) (release, error) {
 	if _, err := name.NewRepository(r.image(), name.StrictValidation); err != nil || strings.Contains(r.image(), "//") {
 		return r, fmt.Errorf("REGISTRY is %q: use a host and a folder, for example registry.example/team", r.registry)
 	}
+	r.repository = strings.TrimSuffix(r.repository, "/")
+	if r.repository != "" && !strings.HasPrefix(r.repository, "https://") {
+		return r, fmt.Errorf("REPOSITORY is %q: use a URL, for example https://git.example/team/etcd-operator", r.repository)
+	}
 	if r.checkOnly {
 		return r, nil
 	}
@@ -95,6 +102,12 @@ func parse(args []string) (release, error) {
 	}
 	return r, nil
 }
+
+// source returns where people find this release.
+func (r release) source() string { return cmp.Or(r.repository, home) }
+
+// tree returns the URL of the files at the tag, with a final slash. It needs r.repository.
+func (r release) tree() string { return r.repository + "/blob/v" + r.version + "/" }
 
 // image returns the name of the operator's image, without its tag.
 func (r release) image() string { return r.registry + "/etcd-operator" }

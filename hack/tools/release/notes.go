@@ -26,9 +26,12 @@ func (r release) writeNotes() error {
 	return r.write("notes.md", []byte(r.linkAbsolutely(notes)))
 }
 
-// linkAbsolutely turns relative links into URLs of the files at the tag of this version.
+// linkAbsolutely turns relative links into URLs of the files at the tag of this version, if the repository is known.
 func (r release) linkAbsolutely(text string) string {
-	return link.ReplaceAllString(text, "]("+source+"/blob/v"+r.version+"/$1)")
+	if r.repository == "" {
+		return text
+	}
+	return link.ReplaceAllString(text, "]("+r.tree()+"$1)")
 }
 
 // section returns the text below the heading of a version.

@@ -44,7 +44,7 @@ func (r release) writePrograms() error {
 		"metadata":   map[string]string{"name": "etcd"},
 		"spec": map[string]any{
 			"version":          "v" + r.version,
-			"homepage":         source,
+			"homepage":         r.source(),
 			"shortDescription": "Operate etcd clusters of the etcd operator",
 			"description": "Shows the state of etcd clusters and what the etcd operator does with them.\n" +
 				"Upgrades, restarts, snapshots, restores and defragments them, and runs etcdctl.\n",
@@ -86,7 +86,7 @@ func (r release) writeProgram(program, platform string) (krewPlatform, error) {
 	name := fmt.Sprintf("%s_%s_%s%s", program, r.version, platform, suffix)
 	sum := sha256.Sum256(packed)
 	krew := krewPlatform{Bin: binary, SHA256: hex.EncodeToString(sum[:])}
-	krew.URI = fmt.Sprintf("%s/releases/download/v%s/%s", source, r.version, name)
+	krew.URI = fmt.Sprintf("%s/releases/download/v%s/%s", r.source(), r.version, name)
 	krew.Selector.MatchLabels = map[string]string{"os": system, "arch": arch}
 	return krew, r.write(name, packed)
 }

@@ -31,9 +31,9 @@ func TestNotesAreTheSectionOfTheVersion(t *testing.T) {
 }
 
 func TestLinksInNotesAreAbsolute(t *testing.T) {
-	r := release{version: "1.0.0"}
+	r := release{version: "1.0.0", repository: "https://git.example/etcd"}
 	got := r.linkAbsolutely(section(changelog, "Unreleased"))
-	want := "Read [this](" + source + "/blob/v1.0.0/docs/a.md#b), [that](https://example.com) and [more](#below).\n"
+	want := "Read [this](https://git.example/etcd/blob/v1.0.0/docs/a.md#b), [that](https://example.com) and [more](#below).\n"
 	if got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
