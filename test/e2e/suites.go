@@ -215,6 +215,7 @@ var suites = map[string][]string{
 		"TestOffersOfAWaitingClusterKeepItsManifest",
 		"TestOrphanedMembersHandTheirDataToTheSameManifest",
 		"TestRestoreReportsMistakesAndContinuesWhenTheyAreCorrected",
+		"TestScheduleTakesAFirstSnapshotOnceTheClusterHasData",
 		"TestScheduleTakesVerifiesAndRetainsSnapshots",
 		"TestSecuredClusterIsSavedToS3OnceTheCredentialsWork",
 		"TestSlowStoreStopsNoWrites",
