@@ -2,7 +2,8 @@
 # Installs the operator from the chart. Run by "make deploy".
 #
 #   KUBECONFIG unset: installs into the testbed, which must be running, with an image built from this tree.
-#   KUBECONFIG set:   installs into that cluster, with the image IMG, which its nodes must be able to pull. Refuses if Helm manages the operator.
+#   KUBECONFIG set:   installs into that cluster, with the image IMG, which its nodes must be able to pull.
+#                     It refuses if Helm manages the operator.
 #
 # CHART_ARGS are additional arguments for the chart, for example "--set replicas=1".
 # RELEASE is a commit whose operator and chart are installed into the testbed instead. Use it to test an upgrade to this tree.

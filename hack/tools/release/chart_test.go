@@ -9,7 +9,8 @@ import (
 
 func TestChartsLinkOnlyToTheManualOfTheReleasedRepository(t *testing.T) {
 	t.Chdir("../../..")
-	for repository, want := range map[string]string{"": "", "https://git.example/etcd": "https://git.example/etcd/blob/v1.0.0/docs/operations"} {
+	const own = "https://git.example/etcd"
+	for repository, want := range map[string]string{"": "", own: own + "/blob/v1.0.0/docs/operations"} {
 		r := release{version: "1.0.0", registry: "registry.example/team", repository: repository, out: t.TempDir()}
 		if err := r.writeCharts(); err != nil {
 			t.Fatal(err)

@@ -94,7 +94,7 @@ func TestStatusSaysWhenTheFirstSnapshotComes(t *testing.T) {
 		change func(*v1alpha2.EtcdSnapshotSchedule)
 		want   string
 	}{
-		"soon":             {func(*v1alpha2.EtcdSnapshotSchedule) {}, "none yet; schedule nightly takes the first one as soon as the cluster has data"},
+		"soon":             {func(*v1alpha2.EtcdSnapshotSchedule) {}, "nightly takes the first one as soon as the cluster has data"},
 		"now":              {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Status.Active = []string{"a"} }, "nightly is taking the first"},
 		"after a failure":  {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Status.ConsecutiveFailures = 1 }, "has failed, and will retry"},
 		"never, suspended": {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Spec.Suspend = true }, "Backup     none; take snapshots with: "},

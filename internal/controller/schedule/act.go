@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -34,8 +35,8 @@ func (r *Reconciler) createSnapshot(
 	}
 	err := r.Client.Create(ctx, snapshot)
 	switch {
-	case apierrors.IsAlreadyExists(err) && isFirst: // the next second has another name
-		return backup.ScheduleDecision{Step: backup.Nothing{}, RequeueAfter: time.Second}, nil
+	case apierrors.IsAlreadyExists(err) && isFirst: // a later second has another name
+		return backup.ScheduleDecision{Step: backup.Nothing{}, RequeueAfter: progress.RetryDelay}, nil
 	case apierrors.IsAlreadyExists(err):
 		d.Step = backup.SkipRun{Due: due}
 		d.Missed++
