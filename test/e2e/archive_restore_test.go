@@ -57,7 +57,7 @@ func (c *cluster) awaitArchived(flag, value string) {
 func (c *cluster) restoreFromBucket(at v1alpha2.SnapshotLocation, more ...string) {
 	c.t.Helper()
 	from := strings.Fields(strings.ReplaceAll(backup.FlagsFor(task.FolderOf(at)), "'", ""))
-	c.t.Log(c.runPlugin(append(append([]string{"restore", c.name, "--apply"}, from...), more...)...))
+	c.t.Log(c.runPlugin(append(append([]string{"restore", c.name, "--yes"}, from...), more...)...))
 }
 
 func (c *cluster) dataOfSecret(name string) map[string][]byte {

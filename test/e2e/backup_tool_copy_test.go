@@ -42,7 +42,7 @@ func TestNothingInACopiedNamespaceLeadsToTheOriginal(t *testing.T) {
 		}
 	})
 
-	back.restoreFromBucket(d.bucket.Location("main", false), "--yes")
+	back.restoreFromBucket(d.bucket.Location("main", false))
 	back.awaitCondition(v1alpha2.ConditionAvailable, "True QuorumHealthy")
 	back.await("clients get the address of the copy", func() {
 		connection := &corev1.ConfigMap{}

@@ -55,6 +55,8 @@ func (c *cluster) readerOf(bucket *bed.Bucket, keys string, size int32) *reader 
 		"etcd-snapshots": bucket.Name, "s3://etcd/": "s3://" + bucket.Name + "/", "bucket: etcd,": "bucket: " + bucket.Name + ",",
 		"cpu: 500m": "cpu: 100m", "memory: 3Gi": "memory: 1Gi", "replicas: 3": fmt.Sprint("replicas: ", size), // the nodes are small
 		"delete crd": "delete --dry-run=server crd", // a broken policy must not end all other tests
+
+		"backup-keys --apply": "backup-keys --yes", // the reader has no terminal on which to confirm the spec from a bucket
 	}}
 	access, err := bucket.Secret(c.namespace)
 	c.Expect(err).NotTo(gomega.HaveOccurred())

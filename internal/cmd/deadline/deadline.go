@@ -2,11 +2,9 @@
 package deadline
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,22 +29,5 @@ func AddFlag(cmd *cobra.Command, timeout *time.Duration) {
 			return fmt.Errorf("not finished within %s: %w", *timeout, err)
 		}
 		return err
-	}
-}
-
-// ReadLine reads the reply to a prompt. If ctx is done first, the read stays pending, so the command must exit.
-func ReadLine(ctx context.Context, in io.Reader) (string, error) {
-	var line string
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		line, err = bufio.NewReader(in).ReadString('\n')
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return line, err
-	case <-ctx.Done():
-		return "", ctx.Err()
 	}
 }

@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -69,14 +68,10 @@ func TestATimeoutEndsEachCommand(t *testing.T) {
 	}
 }
 
-func TestATimeoutEndsTheQuestion(t *testing.T) {
-	in, keyboard := io.Pipe()
-	defer func() { _ = keyboard.Close() }()
-	late := time.AfterFunc(5*time.Second, func() { _ = keyboard.Close() })
-	ctx, end := context.WithTimeout(t.Context(), 100*time.Millisecond)
-	defer end()
-	c := &command{IOStreams: genericiooptions.IOStreams{In: in, Out: io.Discard}, now: time.Now, apply: true, skipCheck: true}
-	if err := c.applyPlans(ctx, []*migration{{}}); err == nil || !late.Stop() {
-		t.Errorf("it has waited for the answer, and returned %v", err)
+func TestAScriptConfirmsOnlyWithYes(t *testing.T) {
+	streams := genericiooptions.IOStreams{In: strings.NewReader("y\n"), Out: io.Discard}
+	c := &command{IOStreams: streams, now: time.Now, apply: true, skipCheck: true}
+	if err := c.applyPlans(t.Context(), []*migration{{}}); err == nil || !strings.Contains(err.Error(), "add --yes") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -16,15 +16,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/cmd/deadline"
 	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
+	"github.com/cozystack/etcd-operator/internal/cmd/prompt"
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
 func (c *command) addFlags(f *pflag.FlagSet) {
 	f.StringVarP(c.flags.Namespace, "namespace", "n", "", "Only clusters in this namespace")
 	f.BoolVar(&c.apply, "apply", false, "Make the changes")
-	f.BoolVarP(&c.yes, "yes", "y", false, "Do not ask for confirmation")
+	f.BoolVarP(&c.yes, "yes", "y", false, "Skip the confirmation; required without a terminal")
 	f.BoolVar(&c.undo, "undo", false, "Return clusters to the earlier operator, as long as no Pod was replaced")
 	f.BoolVar(&c.force, "force", false, "Also migrate clusters that come from Helm, Flux or Argo CD; first make that tool stop managing them")
 	f.StringVar(&c.version, "version", "", "Version of etcd after the migration, as X.Y.Z (default: the running version)")
@@ -258,8 +258,10 @@ func (c *command) applyPlans(ctx context.Context, planned []*migration) error {
 	if !c.apply {
 		return printUnchanged(c.Out)
 	}
-	if !c.yes && !c.confirm(ctx, len(planned)) {
-		return errors.New("stopped: nothing was changed")
+	if !c.yes {
+		if err := prompt.Confirm(ctx, c.In, c.Out, fmt.Sprintf("Change %d clusters?", len(planned))); err != nil {
+			return err
+		}
 	}
 	for _, m := range planned {
 		began := c.now()
@@ -297,10 +299,4 @@ func (c *command) applyPlan(ctx context.Context, m *migration) error {
 		return err
 	}
 	return m.run(ctx)
-}
-
-func (c *command) confirm(ctx context.Context, clusters int) bool {
-	fmt.Fprintf(c.Out, "Change %d clusters? [y/N] ", clusters)
-	line, _ := deadline.ReadLine(ctx, c.In)
-	return slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(line)))
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-func TestCompactWarnsAScriptThatDropsWhatAnArchiveLacks(t *testing.T) {
+func TestAScriptCompactsWhatAnArchiveMayLackOnlyWithYes(t *testing.T) {
 	type schedule = v1alpha2.EtcdSnapshotSchedule
 	for name, tc := range map[string]struct {
 		change    func(*schedule)
@@ -43,7 +43,11 @@ func TestCompactWarnsAScriptThatDropsWhatAnArchiveLacks(t *testing.T) {
 			env.dialer = changeRecorder{stateDialer{State: state}, &calls, nil}
 			out := env.transcript(t, "compact demo"+tc.flags)
 			contains(t, out, tc.warning)
-			if len(calls) == 0 || strings.Contains(out, "Warning") != (tc.warning != "") {
+			isRefused := tc.warning != "" && tc.flags != " --yes"
+			if isRefused {
+				contains(t, out, "add --yes")
+			}
+			if (len(calls) == 0) != isRefused || strings.Contains(out, "Warning") != (tc.warning != "") {
 				t.Errorf("the calls are %q, and the output is %q", calls, out)
 			}
 		})

@@ -21,6 +21,7 @@ var commandGroups = []struct {
 
 const optionsHelp = `Every command that changes a cluster accepts --dry-run, which overrides --yes and --apply. The exceptions are exec and
 shell, which forward their commands to etcdctl. --yes works wherever --apply does. Long-running commands have --timeout.
+A command that asks on a terminal fails without one, unless it has --yes.
 
 Each dry run reads the cluster, and sends no write to etcd:
   --dry-run=client  sends no write to the API server either, so it needs no permission to write

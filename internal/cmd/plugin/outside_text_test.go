@@ -48,7 +48,7 @@ func TestOutsideTextNeitherSteersTheTerminalNorBeginsALine(t *testing.T) {
 	for command, st := range map[string]testEnv{
 		"status demo": {state: joining}, "doctor demo": {state: joining},
 		"snapshot list -A -o wide": withOddSnapshot(), "snapshot describe nightly": withOddSnapshot(),
-		"restore other --apply" + fromBucket: withRecord(t, oddText, &v1alpha2.EtcdClusterSpec{Version: "3.6.16"}),
+		"restore other --yes" + fromBucket: withRecord(t, oddText, &v1alpha2.EtcdClusterSpec{Version: "3.6.16"}),
 	} {
 		for _, colour := range []string{"never", "always"} {
 			out, _ := st.run(t, strings.Fields(command+" --color="+colour)...)

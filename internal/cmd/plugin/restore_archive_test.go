@@ -154,7 +154,7 @@ func TestAPointIsLeftToTheOperatorIfTheBucketIsOutOfReach(t *testing.T) {
 func TestAPointFromTheBucketAloneGetsNewPasswords(t *testing.T) {
 	st, created := withPoints(t, restoreEnv(nil)), &corev1.Secret{}
 	st.onCreateSecret = func(s *corev1.Secret) { created = s }
-	out, err := st.run(t, strings.Fields("restore other --apply"+fromBucket)...)
+	out, err := st.run(t, strings.Fields("restore other --yes"+fromBucket)...)
 	root, app := string(created.Data["password"]), string(created.Data["app"])
 	if err != nil || created.Name != "logins" || root == app || strings.Contains(out, root) || strings.Contains(out, app) {
 		t.Errorf("got %v, %s, and the Secret %+v", err, out, created)
@@ -175,7 +175,7 @@ func TestAnInterruptedRestoreLeavesNoClusterWithoutItsPasswords(t *testing.T) {
 		interrupt()
 		return errors.Join(c.Create(ctx, o, opts...), ctx.Err())
 	}
-	if out, err := st.run(t, strings.Fields("restore other --apply"+fromBucket)...); !hasPasswords {
+	if out, err := st.run(t, strings.Fields("restore other --yes"+fromBucket)...); !hasPasswords {
 		t.Errorf("got %v:\n%s", err, out)
 	}
 }

@@ -49,9 +49,10 @@ func TestRisksOfARecordedSpecAreNamedInEachOutput(t *testing.T) {
 		"{tolerations: [{operator: Exists}], schedulerName: x}":   "schedulerName, tolerations",
 		"options: {logLevel: debug}":                              "logLevel is debug",
 	} {
-		for _, flags := range []string{"", "-o json", "--apply", "--standby --apply"} {
+		for _, flags := range []string{"", "-o json", "--apply", "--yes", "--standby --apply", "--standby --yes"} {
 			out, isCreated, err := restoreRecord(t, withRecord(t, "demo", recordedSpec(t, fields)), flags)
-			if err != nil || isCreated != strings.Contains(flags, "--apply") || !strings.Contains(out, want) {
+			needsYes := err != nil && strings.Contains(err.Error(), "add --yes")
+			if needsYes != strings.Contains(flags, "--apply") || isCreated != strings.Contains(flags, "--yes") || !strings.Contains(out, want) {
 				t.Errorf("%s with %q: created %t, %v; want %q in:\n%s", fields, flags, isCreated, err, want, out)
 			}
 		}
@@ -59,14 +60,14 @@ func TestRisksOfARecordedSpecAreNamedInEachOutput(t *testing.T) {
 }
 
 func TestAnArchiveWithoutASpecGetsWarningsToo(t *testing.T) {
-	out, _, err := restoreRecord(t, withRecord(t, "demo", nil), "--apply --version 3.7.3")
+	out, _, err := restoreRecord(t, withRecord(t, "demo", nil), "--yes --version 3.7.3")
 	kubetest.Must(t, err)
 	contains(t, out, "clients connect without TLS")
 }
 
 func TestAClosedSpecAndACopiedOneGetNoWarning(t *testing.T) {
 	closed := recordedSpec(t, "{tls: {client: {auto: {}}, peer: {auto: {}}}, auth: {enabled: true}, networkPolicy: {}}")
-	for flags, spec := range map[string]*v1alpha2.EtcdClusterSpec{"--apply": closed, "--apply --like demo --timeline a1": nil} {
+	for flags, spec := range map[string]*v1alpha2.EtcdClusterSpec{"--yes": closed, "--apply --like demo --timeline a1": nil} {
 		if out, _, err := restoreRecord(t, withRecord(t, "demo", spec), flags); err != nil || strings.Contains(out, "Warning") {
 			t.Errorf("%s: %v\n%s", flags, err, out)
 		}
@@ -79,7 +80,7 @@ func TestTheLogOfAScriptGetsTheRecordedSpecWithoutItsPasswords(t *testing.T) {
 	st.inspect = func(kube client.Client) {
 		kubetest.Must(t, kube.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "other"}, &created))
 	}
-	out, err := st.run(t, strings.Fields("restore other --apply"+fromBucket)...)
+	out, err := st.run(t, strings.Fields("restore other --yes"+fromBucket)...)
 	kubetest.Must(t, err)
 	contains(t, out, "replicas: 5", "name: TOKEN")
 	if strings.Contains(out, " sword") || created.Spec.Env[0].Value+created.Spec.ExtraArgs["token"] != "swordsword" {

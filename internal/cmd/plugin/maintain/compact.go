@@ -24,7 +24,7 @@ func compactCommand(s *cli.Session) *cobra.Command {
 read a compacted revision get an error. Afterwards, "kubectl etcd defrag" returns the space to the volumes.
 
 --dry-run reads all keys from a follower, to estimate how much is freed.
-If a continuous backup may still need this history, the command warns. On a terminal, it also asks first.
+If a continuous backup may still need this history, the command warns, and asks. A script then needs --yes.
 
 To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 		`  kubectl etcd compact demo
@@ -50,7 +50,7 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 			if m.DryRun {
 				return m.PrintDryRun("compact the history before revision %s", ui.Number(revision))
 			}
-			if risksGap && !yes && m.IsInteractive() { // never block a script: the database could fill up
+			if risksGap && !yes {
 				if err := m.Confirm(ctx, "Compact anyway?"); err != nil {
 					return err
 				}
@@ -63,15 +63,17 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 		})
 	cmd.Flags().Int64Var(&keep, "keep", 0, "How many of the newest revisions to keep")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "Confirm, even if an archive may get a gap")
+	cmd.Annotations = cli.RequiresPermissions(cli.ReadPermissions + "; without `--yes` also `list` on `etcdsnapshotschedules`")
 	s.DryRunFlag(cmd)
 	return cmd
 }
 
-// warnOfGaps warns about each archive that may not have reached revision yet, and reports whether there is one.
+// warnOfGaps warns about each archive that may not have reached revision yet, and reports whether there may be one.
 func warnOfGaps(ctx context.Context, m *cli.Target, c *v1alpha2.EtcdCluster, revision int64) (found bool) {
 	schedules, err := backup.SchedulesOf(ctx, m.Observer.Reader, c.Namespace, c.Name)
 	if err != nil { // many users may not list schedules
 		_, _ = fmt.Fprintf(m.ErrOut, "Warning: cannot check whether an archive needs the history: %s\n", remote.ShortError(err))
+		return true
 	}
 	for i := range schedules {
 		s := &schedules[i]

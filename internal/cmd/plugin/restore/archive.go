@@ -26,7 +26,7 @@ import (
 const archiveHelp = `--until and --until-revision do a point-in-time recovery from a continuous backup: the archive of the cluster, of the
 cluster in --like, or at the prefix in --from. A prefix alone, with a trailing slash, restores the latest archived state.
 Without --like, a new cluster gets the spec recorded in the archive, so you need only the bucket and its keys. Anyone who
-can write to the bucket can change that spec, so the command shows it with its risks, and prompts on a terminal.`
+can write to the bucket can change that spec, so the command shows it with its risks, and asks. A script needs --yes.`
 
 // pointFlags select a restore point in an archive.
 type pointFlags struct {

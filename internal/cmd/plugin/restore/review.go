@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// reviewSpec prints a spec that was read from a bucket, and asks for confirmation on a terminal. Anyone who can write to the bucket
+// reviewSpec prints a spec that was read from a bucket, and asks for confirmation. Anyone who can write to the bucket
 // controls that spec, and the new cluster decrypts the data.
 func (r *restoreOptions) reviewSpec(ctx context.Context) error {
 	if !r.isSpecFromArchive {
@@ -32,7 +32,7 @@ func (r *restoreOptions) reviewSpec(ctx context.Context) error {
 	}
 	const review = "EtcdCluster %s gets this spec from the bucket. Anyone with write access may have changed it.\n\n%s\n%s"
 	_, err = fmt.Fprintf(r.ErrOut, review, r.cluster.Name, text, r.warningsText(""))
-	if err != nil || r.yes || !r.IsInteractive() {
+	if err != nil || r.yes {
 		return err
 	}
 	if _, err := fmt.Fprint(r.ErrOut, r.notesText("Note: ")); err != nil {
