@@ -144,10 +144,7 @@ func TestOnlyAServerDryRunSendsTheWrites(t *testing.T) {
 			}
 		}
 		out, _ := c.send(t, "--dry-run=server", kubetest.Forbidden("any", "frozen until Monday"))
-		switch {
-		case strings.HasPrefix(c.line, "defrag"): // it would defragment the members itself
-			contains(t, out, "Warning: ", "frozen until Monday")
-		case c.checks != "":
+		if c.checks != "" {
 			contains(t, out, "error: ", "frozen until Monday")
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
@@ -56,13 +57,35 @@ func (c recordedClient) MoveLeader(context.Context, uint64) error {
 func (c recordedClient) Disarm(context.Context, etcd.Alarm) error { return c.record("disarm at") }
 func (c recordedClient) Compact(_ context.Context, _ int64) error { return c.record("compact at") }
 
-// noEtcdDefrag makes the command defrag call the members itself.
-var noEtcdDefrag = []string{"EtcdDefrag"}
+// withoutOperator lets the command defrag call the members itself.
+func withoutOperator(s *observe.State) *observe.State {
+	metav1.SetMetaDataAnnotation(&s.Cluster.ObjectMeta, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled)
+	return s
+}
+
+func TestDefragCallsTheMembersItselfOnlyWithoutAnOperatorAndWithConsent(t *testing.T) {
+	for _, c := range []struct {
+		state       *observe.State
+		flags, want string
+		isDone      bool
+	}{
+		{roomyState(3), "", "cannot create an EtcdDefrag", false},
+		{roomyState(3), "--yes", "cannot create an EtcdDefrag", false},
+		{withoutOperator(roomyState(3)), "", "add --yes", false},
+		{withoutOperator(roomyState(3)), "--yes", "Do not drain nodes", true},
+	} {
+		var calls []string
+		env := testEnv{state: c.state, forbidden: []string{"EtcdDefrag"}, dialer: changeRecorder{stateDialer{State: c.state}, &calls, nil}}
+		if out := env.transcript(t, "defrag demo "+c.flags); !strings.Contains(out, c.want) || (len(calls) > 0) != c.isDone {
+			t.Errorf("want %q, got the calls %q after:\n%s", c.want, calls, out)
+		}
+	}
+}
 
 // recordRun runs a command, and returns its output and the changes that it requested from members.
 func recordRun(t *testing.T, s *observe.State, snapshots []*v1alpha2.EtcdSnapshot, args ...string) (out string, calls []string, err error) {
 	t.Helper()
-	env := testEnv{state: s, forbidden: noEtcdDefrag, dialer: changeRecorder{stateDialer{State: s}, &calls, nil}}
+	env := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, &calls, nil}}
 	for _, o := range snapshots {
 		env.objects = append(env.objects, o)
 	}
@@ -81,9 +104,9 @@ func roomyState(n int32) *observe.State {
 }
 
 func TestTheLeaderIsDefragmentedLast(t *testing.T) {
-	s := roomyState(3)
+	s := withoutOperator(roomyState(3))
 	leader := s.Leader().Object.Name
-	_, calls, err := recordRun(t, s, nil, "defrag", "demo")
+	_, calls, err := recordRun(t, s, nil, "defrag", "demo", "--yes")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,17 +114,17 @@ func TestTheLeaderIsDefragmentedLast(t *testing.T) {
 		t.Errorf("the changes are %q", calls)
 	}
 	other := s.Members[slices.IndexFunc(s.Members, func(m *observe.Member) bool { return m.Object.Name != leader })].Object.Name
-	if _, calls, err = recordRun(t, s, nil, "defrag", "-p", other); err != nil || !slices.Equal(calls, []string{"defragment " + other}) {
+	if _, calls, err = recordRun(t, s, nil, "defrag", "-yp", other); err != nil || !slices.Equal(calls, []string{"defragment " + other}) {
 		t.Errorf("with --pod: %q, %v", calls, err)
 	}
 }
 
 // A member does not answer while it is defragmented. If another one is down already, that would cost the quorum.
 func TestDefragmentationStopsIfAMemberFailsMeanwhile(t *testing.T) {
-	s, calls := roomyState(3), []string{}
+	s, calls := withoutOperator(roomyState(3)), []string{}
 	leader := s.Leader()
 	fail := func() { leader.Probe = observe.ProbeResult{Err: etcd.ErrUnreachable} }
-	_, err := testEnv{state: s, forbidden: noEtcdDefrag, dialer: changeRecorder{stateDialer{State: s}, &calls, fail}}.run(t, "defrag", "demo")
+	_, err := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, &calls, fail}}.run(t, "defrag", "demo", "--yes")
 	if err == nil || !strings.Contains(err.Error(), "2 of 3 members are healthy voters") || len(calls) != 1 {
 		t.Errorf("got %v after %q", err, calls)
 	}
@@ -114,7 +137,7 @@ func TestHarmfulOrMalformedMaintenanceCommandsAreRefused(t *testing.T) {
 	restarting := roomyState(3)
 	restarting.Cluster.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: "now"}
 	// A member fails its liveness probe while it is defragmented, so the kubelet would restart this one too early.
-	shortProbe := roomyState(3)
+	shortProbe := withoutOperator(roomyState(3))
 	shortProbe.Members[1].Pod.Spec.Containers[0].LivenessProbe = &corev1.Probe{FailureThreshold: 0}
 	corrupt := demoState(3)
 	corrupt.Members[0].Probe.Status.Alarms = []etcd.Alarm{{MemberID: 7, Type: etcd.AlarmCorrupt}}
@@ -241,12 +264,12 @@ func (m *lostMember) Read(context.Context) error {
 func TestTheWaitForADefragmentedMemberNamesItsLastAnswer(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	s := roomyState(3)
-	env := testEnv{state: s, ctx: ctx, forbidden: noEtcdDefrag, dialer: dialFunc(func(to etcd.Target) (etcd.Client, error) {
+	s := withoutOperator(roomyState(3))
+	env := testEnv{state: s, ctx: ctx, dialer: dialFunc(func(to etcd.Target) (etcd.Client, error) {
 		c, err := stateDialer{State: s}.Dial(to)
 		return &lostMember{Client: c, stop: stop}, err
 	})}
-	if _, err := env.run(t, "defrag", "demo"); !errors.Is(err, etcd.ErrNoLeader) {
+	if _, err := env.run(t, "defrag", "demo", "--yes"); !errors.Is(err, etcd.ErrNoLeader) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -149,9 +149,9 @@ func TestPreviewsSayWhatIsFreedAndWhoIsInterrupted(t *testing.T) {
 		t.Errorf("a script must be warned, and not stopped:\n%s", out)
 	}
 
-	env = testEnv{state: env.state, forbidden: noEtcdDefrag}
+	env = testEnv{state: withoutOperator(env.state)}
 	env.state.Members[0].Probe.Status.DBSize = 200 * mib
-	if out := env.transcript(t, "defrag demo --dry-run"); strings.Count(out, "its clients wait") != 3 || strings.Contains(out, "Warning") {
+	if out := env.transcript(t, "defrag demo --dry-run"); strings.Count(out, "its clients wait") != 3 || strings.Contains(out, "frees little") {
 		t.Errorf("without the operator, nothing restarts:\n%s", out)
 	}
 }

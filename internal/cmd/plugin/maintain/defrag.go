@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
@@ -31,7 +32,8 @@ A member serves no requests while it is defragmented. The duration grows with it
 
 The command creates an EtcdDefrag, and waits for it. The operator blocks node drains meanwhile. With three or more members
 and over 64 MiB of data, it first removes each member from the client Service, and restarts its container to disconnect clients.
-If no operator runs, or you lack permission to create an EtcdDefrag, the command warns, and defragments the members itself.
+If no operator runs, or the cluster has the annotation reconcile=disabled, the command asks, and defragments the members
+itself. Clients then wait for each member, and nothing blocks node drains.
 
 It first prints what each member frees, and who restarts. If every member frees less than a tenth, it warns.
 
@@ -40,7 +42,7 @@ defragmentation is running. Each volume needs free space for a copy of the data.
 		`  kubectl etcd defrag demo
   kubectl etcd defrag -p demo-x7k2b`, m.defragment)
 	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false,
-		"Skip the confirmation for clusters of one or two members, which are unavailable during the command")
+		"Confirm the outage of a cluster with one or two members, or a defragmentation without the operator")
 	cmd.Annotations = cli.RequiresPermissions(cli.ReadPermissions +
 		"; also `list` on `etcdsnapshots`, and `create`, `get` and `delete` on `etcddefrags`")
 	s.DryRunFlag(cmd)
@@ -57,32 +59,48 @@ func (m *defragOptions) defragment(ctx context.Context, o *remote.Observation) e
 	if err != nil {
 		return err
 	}
-	defrag, obstacle := m.prepareEtcdDefrag(ctx, kube, o)
-	if obstacle != nil && m.WantsManifest() {
-		return fmt.Errorf("%w: without --output, the command defragments the members itself", obstacle)
+	var defrag *v1alpha2.EtcdDefrag // nil without an operator
+	switch hasOperator := o.OperatorAbsentFor == 0 && !o.PlannerInput.Disabled; {
+	case hasOperator:
+		defrag, err = m.prepareEtcdDefrag(ctx, kube, o)
+	case m.WantsManifest():
+		err = errors.New(noOperator + ": without --output, the command defragments the members itself")
+	default:
+		err = m.checkProbes(o)
+	}
+	if err != nil {
+		return err
 	}
 	m.ReadCounts(ctx, o)
-	m.preview(o, obstacle == nil)
-	stopsServing := o.PlannerInput.Voters() < 3
-	if stopsServing {
-		_, _ = fmt.Fprintln(m.ErrOut, "Warning: with fewer than three members, the cluster does not serve while a database is defragmented.")
-	}
+	m.preview(o, defrag != nil)
+	isRisky := m.warnOfOutages(o, defrag != nil)
 	if m.DryRun {
-		return m.reportDryRun(kube, o, defrag, obstacle)
+		return m.reportDryRun(kube, o, defrag)
 	}
-	if stopsServing && !m.yes {
+	if isRisky && !m.yes {
 		if err := m.Confirm(ctx, "Defragment anyway?"); err != nil {
 			return err
 		}
 	}
-	if obstacle == nil {
-		return m.runEtcdDefrag(ctx, kube, defrag)
+	if defrag == nil {
+		return m.defragmentDirectly(ctx, o)
 	}
-	if err := m.checkProbes(o); err != nil {
-		return err
+	return m.runEtcdDefrag(ctx, kube, defrag)
+}
+
+const noOperator = "no operator is reconciling this cluster"
+
+// warnOfOutages prints what the user has to confirm, and reports whether there is anything.
+func (m *defragOptions) warnOfOutages(o *remote.Observation, hasOperator bool) bool {
+	stopsServing := o.PlannerInput.Voters() < 3
+	if stopsServing {
+		_, _ = fmt.Fprintln(m.ErrOut, "Warning: with fewer than three members, the cluster does not serve while a database is defragmented.")
 	}
-	_, _ = fmt.Fprintf(m.ErrOut, "Warning: %v. Defragmenting directly: client requests stall on each member. Do not drain nodes.\n", obstacle)
-	return m.defragmentDirectly(ctx, o)
+	if !hasOperator {
+		_, _ = fmt.Fprintln(m.ErrOut, "Warning: "+noOperator+", so the command defragments the members itself. "+
+			"Client requests stall on each member. Do not drain nodes.")
+	}
+	return stopsServing || !hasOperator
 }
 
 func (m *defragOptions) defragmentDirectly(ctx context.Context, o *remote.Observation) error {

@@ -3,23 +3,18 @@ package maintain
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"strings"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 )
 
-// reportDryRun prints the result of a dry run. defrag and obstacle are the results of prepareEtcdDefrag.
-func (m *defragOptions) reportDryRun(kube client.Client, o *remote.Observation, defrag *v1alpha2.EtcdDefrag, obstacle error) error {
+// reportDryRun prints the result of a dry run. defrag is nil without an operator.
+func (m *defragOptions) reportDryRun(kube client.Client, o *remote.Observation, defrag *v1alpha2.EtcdDefrag) error {
 	members := cmp.Or(m.Pod, strings.Join(o.MemberNames(), ", "))
-	if obstacle != nil {
-		if m.DryRunMode == dryrun.Server {
-			_, _ = fmt.Fprintf(m.ErrOut, "Warning: %v. The command would defragment the members itself.\n", obstacle)
-		}
+	if defrag == nil {
 		return m.PrintDryRun("defragment %s", members)
 	}
 	defrag.Spec.TTLSecondsAfterFinished = nil // a GitOps tool would recreate the expired object, and so defragment again

@@ -31,9 +31,6 @@ const (
 
 // prepareEtcdDefrag builds an EtcdDefrag and validates it with a dry run. It returns an error if the operator cannot do the work.
 func (m *defragOptions) prepareEtcdDefrag(ctx context.Context, kube client.Client, o *remote.Observation) (*v1alpha2.EtcdDefrag, error) {
-	if o.OperatorAbsentFor > 0 || o.PlannerInput.Disabled {
-		return nil, errors.New("no operator is reconciling this cluster")
-	}
 	defrag := &v1alpha2.EtcdDefrag{ObjectMeta: metav1.ObjectMeta{Namespace: o.Cluster.Namespace, GenerateName: o.Cluster.Name + "-"}}
 	defrag.Spec = v1alpha2.EtcdDefragSpec{Rule: &v1alpha2.DefragRule{All: true}, TTLSecondsAfterFinished: new(int32(defragTTLSeconds))}
 	defrag.Spec.ClusterRef.Name = o.Cluster.Name
@@ -42,10 +39,10 @@ func (m *defragOptions) prepareEtcdDefrag(ctx context.Context, kube client.Clien
 	}
 	trial := defrag.DeepCopy()
 	if err := kube.Create(ctx, trial, client.DryRunAll); err != nil {
-		return nil, fmt.Errorf("cannot create an EtcdDefrag: %s", remote.ShortError(err))
+		return nil, fmt.Errorf("nothing was changed: cannot create an EtcdDefrag: %s", remote.ShortError(err))
 	}
 	if len(trial.Spec.Members) != len(defrag.Spec.Members) { // an older CRD prunes spec.members
-		return nil, errors.New("the operator is too old to defragment a single member")
+		return nil, errors.New("the operator is too old to defragment a single member: omit --pod")
 	}
 	return defrag, nil
 }
