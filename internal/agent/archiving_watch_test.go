@@ -40,8 +40,8 @@ func TestArchiverTakesOnlyALargeBacklogFromASnapshot(t *testing.T) {
 			if leases := b.wantArchived(before); !slices.Contains(leases, archive.Lease{ID: int64(lease), TTL: 3600}) {
 				b.Errorf("%+v: the leases are %v", c, leases)
 			}
-			if plan, _ := b.fetchBase(archive.Target{Time: away}); plan.UncertainUntil.IsZero() {
-				b.Errorf("%+v: a time without an archiver is certain to have revision %d", c, plan.Revision)
+			if plan, err := b.archive.Resolve(b.Context(), archive.Target{Time: away}); !errors.Is(err, archive.ErrUncovered) {
+				b.Errorf("%+v: a time without an archiver gives revision %d, %v", c, plan.Revision, err)
 			}
 			b.ok(a.stop())
 		}
@@ -195,8 +195,8 @@ func TestArchiverTellsACutOffMemberFromAnIdleCluster(t *testing.T) {
 		a.awaitStored(revision)
 		idle := time.Now()
 		b.awaitSegment("a heartbeat", func(s archive.Segment) bool { return s.Time.After(idle) })
-		if plan, _ := b.fetchBase(archive.Target{Time: idle}); plan.Revision != revision || !plan.UncertainUntil.IsZero() {
-			b.Errorf("an idle time gives %v, uncertain until %v", plan.Point, plan.UncertainUntil)
+		if plan, _ := b.fetchBase(archive.Target{Time: idle}); plan.Revision != revision {
+			b.Errorf("an idle time gives %v", plan.Point)
 		}
 
 		connected, err := a.Connect(b.Context(), all[0])

@@ -198,7 +198,8 @@ func awaitQuiet(ctx context.Context, from archive.Archive, limit time.Duration) 
 // loadAtLeast is like load. If the target is not restorable and minRevision is set, it falls back to a point at or after minRevision.
 func (f pointFetch) loadAtLeast(ctx context.Context, from archive.Archive, target archive.Target, minRevision int64) (archive.Plan, error) {
 	p, err := f.load(ctx, from, target, minRevision)
-	if nearest, ok := newestNearby(err, target.Timeline); ok && minRevision > 0 && nearest.Revision >= minRevision {
+	mayFallBack := minRevision > 0 && !errors.Is(err, archive.ErrUncovered) // only the user can choose a revision for that time
+	if nearest, ok := newestNearby(err, target.Timeline); ok && mayFallBack && nearest.Revision >= minRevision {
 		f.Log.Info("using an earlier point than the end of the archive", "point", nearest.String(), "cause", err.Error())
 		return f.load(ctx, from, archive.Target{Timeline: nearest.Timeline, Revision: nearest.Revision}, minRevision)
 	}

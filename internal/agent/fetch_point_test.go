@@ -91,6 +91,19 @@ func TestATimeIsFetchedFromAnArchive(t *testing.T) {
 	p.fetches(3, "third")
 }
 
+func TestATimeWithoutAnArchiverIsNotFetched(t *testing.T) {
+	p := newPointTest(t)
+	p.task.Until.Target.Time = &metav1.Time{Time: p.primary.Now.Add(time.Minute)}
+	p.primary.Tick, p.primary.Delayed = time.Hour, true
+	p.write("found later")
+	for _, p.task.Until.AtLeast = range []int64{0, 4} {
+		_, err := p.run(t.Context())
+		if reasonOf(t.Context(), err) != task.PointUnavailable || !strings.Contains(err.Error(), "a revision from 4 to 5") {
+			t.Errorf("got %v", err)
+		}
+	}
+}
+
 func TestARetryGetsTheSamePointOfAGrowingArchive(t *testing.T) {
 	p := newPointTest(t)
 	p.fetches(4, "fourth")

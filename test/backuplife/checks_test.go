@@ -150,7 +150,7 @@ func (l *life) restoresRevision(s state) {
 	}
 }
 
-// restoresTime never accepts later data. It accepts earlier data only with a warning. A wrong clock may cost a minute more.
+// restoresTime accepts the data of that time, or the refusal of a time without an archiver. A wrong clock may cost a minute more.
 func (l *life) restoresTime(at time.Time) {
 	l.t.Helper()
 	slack := tick
@@ -158,8 +158,14 @@ func (l *life) restoresTime(at time.Time) {
 		slack = time.Minute + tick
 	}
 	p, err := l.restore(l.reader(), archive.Target{CurrentTimeline: l.present.id, Time: at})
+	if e, is := errors.AsType[*archive.TargetError](err); is && errors.Is(e, archive.ErrUncovered) {
+		for _, offered := range e.Nearest {
+			l.restoresRevision(l.present.atRevision(offered.Revision))
+		}
+		return
+	}
 	isTooNew := p.Revision > l.present.atTime(at.Add(slack)).revision
-	isTooOld := p.Revision < l.present.atTime(at.Add(-slack)).revision && p.UncertainUntil.IsZero()
+	isTooOld := p.Revision < l.present.atTime(at.Add(-slack)).revision
 	if err != nil || p.Timeline != l.present.id || isTooNew || isTooOld {
 		l.fail("%s had revision %d, but the restore gives %s: %v", at.UTC(), l.present.atTime(at).revision, p.Point, err)
 	}

@@ -100,6 +100,7 @@ var (
 	ErrAfterEnd    = errors.New("the archive ends earlier")
 	ErrOutdated    = errors.New("a snapshot is newer than the archive")
 	ErrGap         = errors.New("the archive has a gap")
+	ErrUncovered   = errors.New("the archive does not cover that time")
 	ErrMissing     = errors.New("a segment is missing")
 	ErrDamaged     = errors.New("the archive is damaged")
 	ErrDiverged    = errors.New("two archivers have stored different data")

@@ -80,7 +80,7 @@ func TestNamesakesInOnePrefixStayApart(t *testing.T) {
 	}
 }
 
-func TestATimeThatAWrongClockHasCoveredIsUncertain(t *testing.T) {
+func TestATimeThatAWrongClockHasCoveredIsRefused(t *testing.T) {
 	w := newWorld(t)
 	now := second(5)
 	w.folder.Now = func() time.Time { return now }
@@ -89,9 +89,8 @@ func TestATimeThatAWrongClockHasCoveredIsUncertain(t *testing.T) {
 	w.Now, now = start.Add(8*time.Hour), second(30)
 	w.Flush()
 	w.storeUpTo(20)
-	if p := w.resolve(archive.Target{Time: second(60)}); p.UncertainUntil.IsZero() || !p.Time.Equal(second(5)) {
-		t.Errorf("the plan has %s without a warning", p.Point)
-	}
+	_, err := w.a.Resolve(t.Context(), archive.Target{Time: second(60)})
+	refused(t, err, archive.ErrUncovered, 5, 6)
 }
 
 func TestAPrefixWithoutAnArchiveNamesWhatItHas(t *testing.T) {

@@ -21,9 +21,6 @@ type Plan struct {
 	Segments []Segment
 	// Ended means that the cluster has stopped at this point.
 	Ended bool
-	// UncertainUntil is set if the archiver was down at the target time, or its clock was wrong. Changes with this later timestamp are
-	// excluded, although some may have happened before the target time.
-	UncertainUntil time.Time
 	// SampledUntil, if set, excludes later samples of leases and users.
 	SampledUntil time.Time
 	// PassedOver are the ends of the restorable timelines outside this timeline's lineage. The restore ignores their data.
@@ -216,7 +213,8 @@ func (a Archive) findTime(ctx context.Context, p *Plan, segments []Segment, revi
 	return nil
 }
 
-// findRevision sets the point of a plan to the last revision that any archiver had seen at a time.
+// findRevision sets the point of a plan to the last revision that any archiver had seen at a time. It fails if a later
+// revision may be from before that time.
 func (a Archive) findRevision(ctx context.Context, p *Plan, segments []Segment, at time.Time) error {
 	p.Point = p.Base.Point
 	for _, s := range segments {
@@ -230,18 +228,38 @@ func (a Archive) findRevision(ctx context.Context, p *Plan, segments []Segment, 
 	case err != nil:
 		return err
 	case next.isAhead:
-		p.UncertainUntil = next.foundAt
-		return nil
+		return a.explainUncovered(ctx, p.Point, segments, "the archiver's clock was wrong after "+formatTime(p.Time))
 	case isConfirmed || next.wasWatched: // the revision was certainly current at the target time
 	case next.foundAt.IsZero() && next.unusable != nil:
 		return a.addNearest(ctx, next.unusable, p.Point, next.unusableUntil)
 	case !next.foundAt.IsZero():
-		p.UncertainUntil = next.foundAt
-		return nil // the point keeps the last time at which it is known to have been the newest
+		return a.explainUncovered(ctx, p.Point, segments, "the archiver was down or catching up at "+formatTime(at))
 	}
 	p.Time = at.UTC()
 	p.Behind = 0
 	return nil
+}
+
+// explainUncovered returns the error for a time whose revision is unknown. It suggests the last point before that time, and the end of
+// the catch-up that followed.
+func (a Archive) explainUncovered(ctx context.Context, before Point, segments []Segment, why string) error {
+	after := before
+	for l, err := range a.load(ctx, slices.DeleteFunc(slices.Clone(segments), func(s Segment) bool { return s.Last <= before.Revision })) {
+		if err != nil {
+			return err
+		}
+		for _, c := range l.changes {
+			if c.Revision == after.Revision+1 && (c.Delayed || after == before) {
+				after = Point{Timeline: before.Timeline, Revision: c.Revision, Time: c.Time}
+			}
+		}
+		if after.Revision < l.Last {
+			break
+		}
+	}
+	e := targetErrorf(ErrUncovered, "%s, so name a revision from %d to %d instead", why, before.Revision, after.Revision)
+	e.Nearest = []Point{before, after}
+	return e
 }
 
 // nextChange describes the first change after the target time.

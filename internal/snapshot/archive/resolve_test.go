@@ -62,17 +62,23 @@ func TestAnotherArchiverFillsAGapWhateverItsClockSays(t *testing.T) {
 	equal(t, len(must(w.a.History(t.Context(), "a1")).Gaps), 0)
 }
 
-func TestATimeInACatchUpGivesTheRevisionBeforeAndSaysSo(t *testing.T) {
+func TestATimeWithoutAnArchiverIsRefusedWithTheRevisionsToChoose(t *testing.T) {
 	w := newWorld(t)
 	w.Snapshot()
 	w.storeUpTo(5)
 	w.Now = second(30)
 	w.Flush()
 	w.Now, w.Tick, w.Delayed = second(20_000), 0, true
-	w.storeUpTo(10)
-	for at, until := range map[int]time.Time{20: {}, 31: second(20_000)} {
-		p := w.resolve(archive.Target{Time: second(at)})
-		equal(t, []any{p.Revision, p.UncertainUntil}, []any{int64(5), until})
+	w.storeUpTo(8)
+	w.writeUpTo(10)
+	w.Tick, w.Delayed = time.Second, false
+	w.storeUpTo(15)
+	equal(t, w.resolve(archive.Target{Time: second(20)}).Revision, int64(5))
+	equal(t, w.resolve(archive.Target{Time: second(20_001)}).Revision, int64(11))
+	_, err := w.a.Resolve(t.Context(), archive.Target{Time: second(31)})
+	refused(t, err, archive.ErrUncovered, 5, 10)
+	for revision := int64(5); revision <= 10; revision++ {
+		w.restore(archive.Target{Revision: revision})
 	}
 }
 

@@ -49,10 +49,6 @@ func (r *keyRestore) previewText(p ui.Page, d *difference, canUndo bool) string 
 }
 
 func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
-	if until := r.archived.UncertainUntil; !until.IsZero() {
-		all = append(all, fmt.Sprintf("no archiver was watching etcd at the target time, so earlier writes may be missing. "+
-			"The archive has them as of %s", ui.Time(archive.Point{Time: until}.WholeSecond().Time)))
-	}
 	for _, end := range r.archived.PassedOver {
 		all = append(all, IgnoredTimelineText(end))
 	}

@@ -95,7 +95,7 @@ func (r *restoreOptions) archiveSource(ctx context.Context) (*v1alpha2.RestoreSp
 	case err != nil:
 		return nil, err
 	default:
-		r.notePoint(target)
+		r.notePoint()
 		// Pin the timeline. For a standby, do so only if there are other candidates: its manifest must survive a timeline change.
 		if !r.point.standby || len(r.archived.PassedOver) > 0 {
 			until.Timeline = r.archived.Timeline
@@ -179,13 +179,9 @@ func missingKey(p archive.Plan, keys encryption.Keys) encryption.KeyName {
 	return ""
 }
 
-func (r *restoreOptions) notePoint(target archive.Target) {
+func (r *restoreOptions) notePoint() {
 	p := r.archived
 	r.note("the restore point is revision %s of timeline %s, as of %s", ui.Number(p.Revision), p.Timeline, ui.Time(p.Time))
-	if !p.UncertainUntil.IsZero() {
-		r.note("the archiver was catching up or had a wrong clock until %s, so writes from before %s may be missing: --until-revision is exact",
-			ui.Time(p.UncertainUntil), ui.Time(target.Time))
-	}
 	for _, end := range p.PassedOver {
 		r.note("%s", pluginarchive.IgnoredTimelineText(end))
 	}
