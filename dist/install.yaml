@@ -793,7 +793,7 @@ spec:
                         description: |-
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
-                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0, revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum revision, so that two restores of one snapshot never share a revision.
+                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0, revisions are used twice, and such clients miss changes without noticing. With the default, the cluster begins at a time-based revision instead, so that two restores of one snapshot never share a revision.
                         format: int64
                         minimum: 0
                         type: integer
@@ -3850,7 +3850,7 @@ spec:
                         description: |-
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
-                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0, revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum revision, so that two restores of one snapshot never share a revision.
+                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0, revisions are used twice, and such clients miss changes without noticing. With the default, the cluster begins at a time-based revision instead, so that two restores of one snapshot never share a revision.
                         format: int64
                         minimum: 0
                         type: integer

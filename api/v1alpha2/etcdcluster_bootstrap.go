@@ -74,8 +74,8 @@ type RestoreSpec struct {
 	// RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 	//
 	// Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-	// revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum
-	// revision, so that two restores of one snapshot never share a revision.
+	// revisions are used twice, and such clients miss changes without noticing. With the default, the cluster begins at a
+	// time-based revision instead, so that two restores of one snapshot never share a revision.
 	//
 	// +kubebuilder:default=1000000000
 	// +kubebuilder:validation:Minimum=0

@@ -170,7 +170,7 @@ func parseArgs(args []string) (options, error) {
 	flags.StringVar(&o.snapshot.File, "restore", "", "snapshot to restore before the first start; empty restores nothing")
 	flags.StringVar(&o.snapshot.Agent, "restore-agent", "", "program that restores the snapshot without copying it, if it exists")
 	flags.Int64Var(&o.snapshot.Bump, "revision-bump", 0, "number to add to the revision of the snapshot")
-	flags.Int64Var(&o.snapshot.MinRevision, "min-revision", 0, "revision to raise the snapshot to if --revision-bump leaves it lower")
+	flags.Int64Var(&o.snapshot.MinRevision, "min-revision", 0, "revision to raise the snapshot to; --revision-bump then applies only above it")
 	flags.StringVar(&o.initialData.File, "first-data", "", "file with the data that all initial members start with; empty starts without data")
 	flags.StringVar(&o.rootAuth, "enable-auth", "", "create --first-data with authentication enabled, and exit: "+
 		"root authenticates with a Password (the variable ROOT_PASSWORD) or only with a Certificate")

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -279,12 +280,21 @@ func (f pointFetch) firstRevision(timelines []archive.TimelineSummary) (first in
 	}
 	for _, o := range timelines {
 		bumped := o.HighestRevision() + until.RevisionBump
+		if until.MinRevisionFromClock && !isAhead(o, f.Now()) {
+			continue
+		}
 		first = max(first, bumped)
 		if until.MinRevisionFromClock && !o.Start.IsZero() {
 			first = max(first, revision.Floor(f.Now())+revision.Lead(bumped, o.Start))
 		}
 	}
 	return min(first, revision.Ceiling(f.Now())+until.RevisionBump) // capped, because an object name can claim any revision
+}
+
+// isAhead reports whether a timeline was ahead of the floor at its oldest snapshot or at its end.
+func isAhead(o archive.TimelineSummary, now time.Time) bool {
+	beganAhead := len(o.Bases) > 0 && revision.IsAhead(o.Bases[0].Revision, o.Bases[0].Time)
+	return beganAhead || revision.IsAhead(o.HighestRevision(), cmp.Or(o.End.Time, o.Start)) || revision.IsAhead(o.HighestRevision(), now)
 }
 
 // pointError adds the reasons that only archives have.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/launcher"
+	"github.com/cozystack/etcd-operator/internal/revision"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
@@ -129,6 +130,16 @@ func TestASecondRestoreSharesNoRevisionWithTheArchive(t *testing.T) {
 	p.task.Until.RevisionBump = 0
 	if floor := p.fetches(3, "third"); floor != 0 {
 		t.Errorf("without a bump, the cluster begins at %d", floor)
+	}
+}
+
+// A cluster above the floor would pass that on to its snapshots, whose restores could then begin below its revisions.
+func TestARestoreOfAJustRestoredTimelineBeginsAtTheFloor(t *testing.T) {
+	p := newPointTest(t)
+	p.task.Until.Target.Revision, p.task.Until.MinRevisionFromClock, p.task.Until.RevisionBump = 3, true, 1_000_000_000
+	p.beginTimeline(archive.Timeline{ID: "b", Parent: "a"}, p.fetches(3, "third"))
+	if second := p.fetches(3, "third"); second != revision.Floor(p.primary.Now) || second <= p.primary.Revision {
+		t.Errorf("the cluster begins at %d, the floor is %d, and clients have seen %d", second, revision.Floor(p.primary.Now), p.primary.Revision)
 	}
 }
 

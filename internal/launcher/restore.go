@@ -18,7 +18,7 @@ import (
 type Snapshot struct {
 	File string // path of a snapshot file, which ends with etcd's checksum, or of a copy of another member's data directory
 	Bump int64  // amount by which the revision is raised; earlier revisions are then marked as compacted; 0 changes nothing
-	// MinRevision is the lowest revision that the restored data may have. The revision is raised to it if Bump is not enough.
+	// MinRevision is the revision at which the restored data begins. If it is set, Bump applies only to data that is above it.
 	MinRevision int64
 	// Agent is the program that restores File through a stub. If it does not exist, etcdutl restores the whole database.
 	Agent string
@@ -136,12 +136,24 @@ func (s Snapshot) bumpArgs(database string) ([]string, error) {
 		if err != nil {
 			return nil, refuseStart(RestoreFailed, "cannot read the snapshot's revision: %v", err)
 		}
-		bump = max(bump, floor-revision)
+		bump = s.bumpFor(revision, floor)
 	}
 	if bump <= 0 {
 		return nil, nil
 	}
 	return []string{"--bump-revision=" + strconv.FormatInt(bump, 10), "--mark-compacted"}, nil
+}
+
+// bumpFor returns the amount that raises a revision to the floor. Data above the floor is raised by at least Bump, to the floor plus a
+// multiple of Bump. Either way, the result moves with the floor, so two restores of one file begin at different revisions.
+func (s Snapshot) bumpFor(revision, floor int64) int64 {
+	switch {
+	case revision <= floor: // equal after an interrupted attempt
+		return max(floor-revision, 1)
+	case s.Bump <= 0:
+		return 0
+	}
+	return 2*s.Bump - (revision-floor)%s.Bump
 }
 
 // checkUnpacked checks that the data is complete: one WAL and a database. etcdutl's exit code is not enough.

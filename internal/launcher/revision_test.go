@@ -46,8 +46,11 @@ func TestTheLastRevisionIsFoundInTreesOfEveryShape(t *testing.T) {
 	}
 }
 
-func TestARestoreBeginsAtTheHigherOfBumpAndMinimum(t *testing.T) {
-	for _, tt := range []struct{ bump, minimum, want int64 }{{1000, 5000, 4960}, {1000, 1020, 1000}, {0, 50, 10}, {1000, 7, 1000}} {
+// The minimum grows with the time. If two minimums gave one revision, clients of the first restore would miss writes of the second.
+func TestARestoreBeginsAtARevisionThatMovesWithTheMinimum(t *testing.T) {
+	for _, tt := range []struct{ bump, minimum, want int64 }{
+		{1000, 5000, 4960}, {1000, 1020, 980}, {1000, 100, 60}, {0, 50, 10}, {1000, 40, 1}, {1000, 7, 1967}, {1000, 8, 1968}, {1000, 0, 1000},
+	} {
 		b := newRestoreTest(t, fakeRestore)
 		b.snapshot = Snapshot{File: writeRevisions(t, 40, 10, 4096), Bump: tt.bump, MinRevision: tt.minimum}
 		b.must(b.startPod(GrantEmpty))

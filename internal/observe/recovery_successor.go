@@ -185,7 +185,9 @@ func (ro *RecoveryObserver) compareSuccessorPod(pod *corev1.Pod, wanted *v1alpha
 	hasOtherAccess := access != given.Spec.Restore.Access || root != p.Root
 	hasOtherTLS := given.Spec.PeerURL != wanted.Spec.PeerURL || !equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS)
 	needsOtherTemplate := !keepsTemplate && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
-	return p.Source, hasOtherAccess || !p.Describes(wanted) || hasOtherTLS || needsOtherTemplate
+	// The members may serve while the successor restores. Their clients must not see the revision go back.
+	isOvertaken := !resource.IsRebootstrapping(ro.cluster) && ro.cluster.Status.HighestRevision > given.Spec.Restore.MinRevision
+	return p.Source, isOvertaken || hasOtherAccess || !p.Describes(wanted) || hasOtherTLS || needsOtherTemplate
 }
 
 // hasOutdatedSnapshot reports whether the successor would get other data from its EtcdSnapshot now. It may have waited for days.

@@ -137,3 +137,23 @@ func TestSnapshotIsOpenedForAClusterWithoutAuthentication(t *testing.T) {
 		t.Errorf("the cluster's own volume: got the access %q, want no change", access)
 	}
 }
+
+func TestASuccessorIsOutdatedOnceTheMembersHavePassedItsRevision(t *testing.T) {
+	for _, tc := range []struct {
+		phase      v1alpha2.RecoveryPhase
+		highest    int64
+		isOutdated bool
+	}{{v1alpha2.RecoveryChecking, 4000, false}, {v1alpha2.RecoveryChecking, 6000, true}, {v1alpha2.RecoveryForming, 6000, false}} {
+		s := restoringState()
+		s.Cluster.Status.HighestRevision = tc.highest
+		s.Cluster.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: tc.phase, Successor: &v1alpha2.RecoverySuccessor{Ordinal: 3}}
+		wanted := s.Recovery().SuccessorMember()
+		p := resource.SuccessorPlan{Member: wanted.Spec}
+		p.Member.Restore = resource.RestoreMemberData("data-a", "data")
+		p.Member.Restore.MinRevision, p.Member.Restore.Prepared = 5000, true
+		pod := resource.SuccessorPod(s.Cluster, p, resource.SuccessorIntent{})
+		if _, got := s.Recovery().compareSuccessorPod(pod, wanted); got != tc.isOutdated {
+			t.Errorf("%+v: got %t", tc, got)
+		}
+	}
+}

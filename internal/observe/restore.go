@@ -17,7 +17,7 @@ import (
 )
 
 // defaultRevisionBump is the API's default, for objects that were created before the API had one. A custom bump is used as it is.
-// With the default, the restore also gets a minimum revision that is derived from the clock. The default must not change: spec.bootstrap is
+// With the default, the restore starts at a revision that is derived from the clock. The default must not change: spec.bootstrap is
 // immutable, so reapplying an existing manifest would fail.
 const defaultRevisionBump = 1_000_000_000
 
@@ -104,7 +104,8 @@ func (s *State) findUsableSnapshot(
 		found.Snapshot = name
 		found.Source = task.LocationOf(&snapshot)
 		found.Artifact = snapshot.Status.Artifact.DeepCopy()
-		if taken := snapshot.CreationTimestamp; found.MinRevision > 0 && !taken.IsZero() {
+		taken := snapshot.CreationTimestamp
+		if found.MinRevision > 0 && !taken.IsZero() && revision.IsAhead(found.Artifact.Revision, taken.Time) {
 			found.MinRevision += revision.Lead(found.Artifact.Revision+found.RevisionBump, taken.Time)
 		}
 	}

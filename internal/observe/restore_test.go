@@ -181,10 +181,13 @@ func TestMemberRestartsToReleaseSnapshotVolume(t *testing.T) {
 
 func TestOnlyTheDefaultBumpGetsAFloorFromTheClock(t *testing.T) {
 	floor, taken := revision.Floor(noon), noon.Add(-time.Minute)
-	recent := nightlySnapshot() // of a cluster that was just restored
+	recent := nightlySnapshot() // of a cluster that is not below the floor
 	recent.Name, recent.CreationTimestamp, recent.Status.Artifact.Revision = "recent", metav1.NewTime(taken), revision.Floor(taken)
+	restored := recent.DeepCopy() // of a cluster that was just restored
+	restored.Name, restored.Status.Artifact.Revision = "restored", revision.Floor(taken.Add(-time.Minute))
 	nightly := &corev1.LocalObjectReference{Name: "nightly"}
 	for spec, want := range map[*v1alpha2.RestoreSpec]int64{
+		{SnapshotRef: &corev1.LocalObjectReference{Name: "restored"}}: floor,
 		{SnapshotRef: nightly}: floor,
 		{SnapshotRef: nightly, RevisionBump: new(int64(defaultRevisionBump))}: floor,
 		{SnapshotRef: nightly, RevisionBump: new(int64(0))}:                   0,
@@ -195,7 +198,7 @@ func TestOnlyTheDefaultBumpGetsAFloorFromTheClock(t *testing.T) {
 	} {
 		s := restoringState()
 		s.Cluster.Spec.Bootstrap.Restore = spec
-		if s.mustFindSnapshot(t, nightlySnapshot(), recent); s.Restore.MinRevision != want {
+		if s.mustFindSnapshot(t, nightlySnapshot(), recent, restored); s.Restore.MinRevision != want {
 			t.Errorf("got %+v, want the minimum %d", s.Restore, want)
 		}
 	}

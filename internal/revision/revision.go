@@ -1,6 +1,7 @@
 // Package revision calculates the starting revision of a restored cluster, for the operator and its agents.
 //
 // Clients must never see the revision go back. So a restore raises it to a floor that grows with the time, faster than etcd can write.
+// A cluster that starts at the floor stays below it. Only data that is above the floor already needs a higher start.
 package revision
 
 import "time"
@@ -26,8 +27,12 @@ func Floor(now time.Time) int64 {
 	return max(0, int64(now.Sub(time.Unix(revisionEpoch, 0))/revisionInterval))
 }
 
-// Lead returns how far a snapshot's bumped revision was above the floor when the snapshot was taken. It is positive if the source was
-// itself just restored. Restores add it to the floor, or else all restores of this snapshot would start at the same revision.
+// IsAhead reports whether a cluster that had a revision at a time was not below the floor. The floor then says nothing about the
+// revisions that its clients have seen.
+func IsAhead(revision int64, at time.Time) bool { return revision >= Floor(at) }
+
+// Lead returns how far the bumped revision of a cluster that is ahead was above the floor at a time. Restores add it to the floor, or
+// else all restores of this data would start at the same revision.
 func Lead(bumped int64, taken time.Time) int64 {
 	return max(0, bumped-Floor(taken))
 }

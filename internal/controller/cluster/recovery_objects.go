@@ -31,8 +31,8 @@ import (
 // +kubebuilder:rbac:groups="",resources=pods;persistentvolumeclaims,verbs=create;patch;delete
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;create
 
-// revisionGap is added to the highest revision that the operator has seen, so that clients never see revisions go back after a recovery.
-// The cluster may have had more writes since, but not a billion.
+// revisionGap is added to the highest revision that the operator has seen, if that is not below the floor. The cluster may have had more
+// writes since, but not a billion.
 const revisionGap = 1_000_000_000
 
 var errIncompleteSecret = errors.New("the Secret lacks keys")
@@ -76,7 +76,10 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	m.Spec.Restore = restore
 	restore.Prepared = true
 	restore.RevisionBump = revisionGap
-	restore.MinRevision = max(s.Cluster.Status.HighestRevision+revisionGap, revision.Floor(r.Now()))
+	restore.MinRevision = revision.Floor(r.Now())
+	if highest := s.Cluster.Status.HighestRevision; highest >= restore.MinRevision {
+		restore.MinRevision = highest + revisionGap
+	}
 	p := resource.SuccessorPlan{Member: m.Spec, Source: name, RemovedUsers: resource.RemovedUsers(s.Cluster)}
 	restore.Access, p.Root = s.Recovery().RestoredAccess(restore)
 	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent(s.Cluster)}
