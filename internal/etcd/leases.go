@@ -11,19 +11,28 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
-// LeaseRevoker is a connection to a member that can find and revoke leaked leases. All its methods work during NOSPACE.
+// LeaseRevoker is a connection to a member that can find and revoke leaked leases. Only EnsureLease and EditKeys fail during NOSPACE.
 type LeaseRevoker interface {
 	// AllLeases returns the sorted IDs of all leases. etcd has no pages for them, so millions take much memory on both sides. Only commands
 	// may call it, never the operator.
 	AllLeases(ctx context.Context) ([]int64, error)
 	// LeaseUse reads from the leader how a lease is used. It returns ErrLeaseNotFound if the lease is gone.
 	LeaseUse(ctx context.Context, id int64) (LeaseUse, error)
-	// RevokeLease revokes a lease, and deletes its keys. It succeeds if the lease is gone.
-	RevokeLease(ctx context.Context, id int64) error
+	// RevokeLease revokes a lease, and deletes its keys. It returns the revision afterwards, or 0 if the lease was gone already.
+	RevokeLease(ctx context.Context, id int64) (revision int64, err error)
 	// MarkHistory reads the revision linearizably. LeaseUse alone is not linearizable, but sees all writes before an earlier mark.
 	MarkHistory(ctx context.Context) (HistoryMark, error)
-	// AttachedSince returns the last put of each key since a mark, if that put has one of the leases. The values are left out.
-	AttachedSince(ctx context.Context, since HistoryMark, leases []int64) ([]Event, error)
+	// DeletedSince returns the keys that were written with one of the leases since a mark, then deleted, and not written again.
+	DeletedSince(ctx context.Context, since HistoryMark, leases []int64) ([]DeletedKey, error)
+	// EnsureLease and EditKeys are those of KeyEditor. They put deleted keys back.
+	EnsureLease(ctx context.Context, id, seconds int64) error
+	EditKeys(ctx context.Context, edits []Edit) error
+}
+
+// DeletedKey is the last put of a key, with the revision that has deleted it.
+type DeletedKey struct {
+	Event
+	DeletedAt int64
 }
 
 // HistoryMark is a revision of a cluster.
@@ -36,6 +45,7 @@ type HistoryMark struct {
 type LeaseUse struct {
 	HasKeys bool
 	Idle    time.Duration // since it was granted or renewed; a new leader renews all leases
+	TTL     time.Duration // as granted
 }
 
 // LeaseRevokerOf returns c as a LeaseRevoker, also if c comes from a Pool. It returns false if c cannot revoke leases.
@@ -81,18 +91,21 @@ func (c *client) LeaseUse(ctx context.Context, id int64) (LeaseUse, error) {
 	case response.GrantedTTL == 0:
 		return LeaseUse{}, ErrLeaseNotFound
 	}
-	return LeaseUse{HasKeys: len(response.Keys) > 0, Idle: time.Duration(max(response.GrantedTTL-response.TTL, 0)) * time.Second}, nil
+	idle := time.Duration(max(response.GrantedTTL-response.TTL, 0)) * time.Second
+	return LeaseUse{HasKeys: len(response.Keys) > 0, Idle: idle, TTL: time.Duration(response.GrantedTTL) * time.Second}, nil
 }
 
 // RevokeLease implements LeaseRevoker.
-func (c *client) RevokeLease(ctx context.Context, id int64) error {
-	return c.change(ctx, func(ctx context.Context, _ *services) error {
-		_, err := etcdserverpb.NewLeaseClient(c.conn).LeaseRevoke(ctx, &etcdserverpb.LeaseRevokeRequest{ID: id})
+func (c *client) RevokeLease(ctx context.Context, id int64) (revision int64, err error) {
+	err = c.change(ctx, func(ctx context.Context, _ *services) error {
+		response, err := etcdserverpb.NewLeaseClient(c.conn).LeaseRevoke(ctx, &etcdserverpb.LeaseRevokeRequest{ID: id})
+		revision = response.GetHeader().GetRevision()
 		if errorText(err) == errorText(rpctypes.ErrGRPCLeaseNotFound) {
 			return nil
 		}
 		return err
 	})
+	return revision, err
 }
 
 // MarkHistory implements LeaseRevoker.
@@ -107,22 +120,23 @@ func (c *client) MarkHistory(ctx context.Context) (mark HistoryMark, err error) 
 
 var errCaughtUp = errors.New("the watch has reached its last revision")
 
-// AttachedSince implements LeaseRevoker.
-func (c *client) AttachedSince(ctx context.Context, since HistoryMark, leases []int64) ([]Event, error) {
+// DeletedSince implements LeaseRevoker.
+func (c *client) DeletedSince(ctx context.Context, since HistoryMark, leases []int64) ([]DeletedKey, error) {
 	history := feed{c, since.clusterID}
 	last, err := history.Revision(ctx)
 	if err != nil || last == since.revision {
 		return nil, err
 	}
-	puts := map[string]Event{}
+	puts := map[string]DeletedKey{}
 	err = history.Watch(ctx, since.revision+1, 256<<20, func(events []Event) error {
 		for _, e := range events {
-			switch {
+			switch put, found := puts[string(e.Key)]; {
 			case slices.Contains(leases, e.Lease):
-				e.Value = nil
-				puts[string(e.Key)] = e
+				puts[string(e.Key)] = DeletedKey{Event: e}
 			case !e.Deleted:
 				delete(puts, string(e.Key))
+			case found:
+				puts[string(e.Key)] = DeletedKey{put.Event, e.ModRevision}
 			}
 		}
 		if events[0].ModRevision >= last {
@@ -133,5 +147,6 @@ func (c *client) AttachedSince(ctx context.Context, since HistoryMark, leases []
 	if errors.Is(err, errCaughtUp) {
 		err = nil
 	}
+	maps.DeleteFunc(puts, func(_ string, k DeletedKey) bool { return k.DeletedAt == 0 })
 	return slices.Collect(maps.Values(puts)), err
 }

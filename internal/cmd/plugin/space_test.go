@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -25,16 +26,34 @@ type leaseStore struct {
 	mu         sync.Mutex
 	uses       map[int64]etcd.LeaseUse
 	onRevoke   func(id int64) error
-	puts       []etcd.Event
+	deleted    []etcd.DeletedKey
 	historyErr error
+	editErrs   []error // for the first calls of EditKeys
+	putBack    []string
 }
 
 func (*leaseStore) MarkHistory(context.Context) (etcd.HistoryMark, error) {
 	return etcd.HistoryMark{}, nil
 }
 
-func (s *leaseStore) AttachedSince(_ context.Context, _ etcd.HistoryMark, ids []int64) ([]etcd.Event, error) {
-	return slices.DeleteFunc(slices.Clone(s.puts), func(e etcd.Event) bool { return !slices.Contains(ids, e.Lease) }), s.historyErr
+func (s *leaseStore) DeletedSince(_ context.Context, _ etcd.HistoryMark, ids []int64) ([]etcd.DeletedKey, error) {
+	return slices.DeleteFunc(slices.Clone(s.deleted), func(k etcd.DeletedKey) bool { return !slices.Contains(ids, k.Lease) }), s.historyErr
+}
+
+func (s *leaseStore) EnsureLease(ctx context.Context, id, seconds int64) error {
+	s.uses[id] = etcd.LeaseUse{TTL: time.Duration(seconds) * time.Second}
+	return ctx.Err()
+}
+
+func (s *leaseStore) EditKeys(ctx context.Context, edits []etcd.Edit) (err error) {
+	if len(s.editErrs) > 0 {
+		err, s.editErrs = s.editErrs[0], s.editErrs[1:]
+		return err
+	}
+	for _, e := range edits {
+		s.putBack = append(s.putBack, fmt.Sprintf("%s=%s if at %d, for %s", e.Key, e.Value, e.ModRevision, s.uses[e.Lease].TTL))
+	}
+	return ctx.Err()
 }
 
 func (s *leaseStore) AllLeases(context.Context) ([]int64, error) {
@@ -47,14 +66,21 @@ func (s *leaseStore) LeaseUse(_ context.Context, id int64) (etcd.LeaseUse, error
 	return s.uses[id], nil
 }
 
-func (s *leaseStore) RevokeLease(_ context.Context, id int64) error {
+// revokedAt is the revision after each revocation.
+const revokedAt = 9
+
+func deletedKey(key string, lease, at int64) etcd.DeletedKey {
+	return etcd.DeletedKey{Event: etcd.Event{Key: []byte(key), Value: []byte("v"), Lease: lease, ModRevision: 7}, DeletedAt: at}
+}
+
+func (s *leaseStore) RevokeLease(_ context.Context, id int64) (int64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.onRevoke != nil {
-		return s.onRevoke(id)
+		return 0, s.onRevoke(id)
 	}
 	delete(s.uses, id)
-	return nil
+	return revokedAt, nil
 }
 
 func stateWithDatabases(size, inUse, quota int64) *observe.State {
@@ -70,13 +96,17 @@ func TestRevokeLeasesKeepsThoseInUse(t *testing.T) {
 		left []int64
 		says string
 	}{
-		"--yes":            {[]int64{2, 3}, "lower --idle"},
-		"--yes --idle 0s":  {[]int64{2}, "Revoked 2 leases, and kept 1 with keys"},
-		"--yes --dry-run":  {[]int64{1, 2, 3}, "Would revoke 1 leases"},
-		"--yes --idle -1s": {[]int64{1, 2, 3}, "must not be negative"},
-		"":                 {[]int64{1, 2, 3}, "add --yes"},
+		"--yes":            {[]int64{2, 3, 4}, "add --idle 2m"},
+		"--yes --idle 2m":  {[]int64{2, 3}, "lower --idle"},
+		"--yes --idle 0s":  {[]int64{2}, "Revoked 3 leases, and kept 1 with keys"},
+		"--yes --dry-run":  {[]int64{1, 2, 3, 4}, "Would revoke 1 leases"},
+		"--yes --idle -1s": {[]int64{1, 2, 3, 4}, "must not be negative"},
+		"":                 {[]int64{1, 2, 3, 4}, "add --yes"},
 	} {
-		leases := &leaseStore{uses: map[int64]etcd.LeaseUse{1: {Idle: time.Hour}, 2: {Idle: time.Hour, HasKeys: true}, 3: {Idle: time.Minute}}}
+		leases := &leaseStore{uses: map[int64]etcd.LeaseUse{
+			1: {Idle: time.Hour, TTL: 2 * time.Hour}, 2: {Idle: time.Hour, HasKeys: true}, 3: {Idle: time.Minute, TTL: 90 * time.Second},
+			4: {Idle: 5 * time.Minute, TTL: 15 * time.Minute}, // its client is about to renew it
+		}}
 		contains(t, (&busyClient{leaseStore: leases}).in(demoState(3)).transcript(t, "revoke-leases demo "+flags), tc.says)
 		if left, _ := leases.AllLeases(t.Context()); !slices.Equal(left, tc.left) {
 			t.Errorf("%q leaves %v", flags, left)
@@ -85,9 +115,10 @@ func TestRevokeLeasesKeepsThoseInUse(t *testing.T) {
 }
 
 func TestRevokeLeasesStopsIfItMayHaveDeletedAKey(t *testing.T) {
-	late := []etcd.Event{{Key: []byte("kept"), Lease: 1}, {Key: []byte("late"), Lease: 300, ModRevision: 7}}
+	late := []etcd.DeletedKey{deletedKey("kept", 1, revokedAt), deletedKey("late", 300, revokedAt)}
 	for leases, says := range map[*leaseStore][]string{
-		{puts: late}:                    {"Checked 256 of 1,000", `"late" was probably deleted`, "--rev 7", "stopped after 511"},
+		{deleted: late}: {"Checked 256 of 1,000", `"late" was deleted`, "exists again", "stopped after 511"},
+		{deleted: late, editErrs: []error{errors.New("full")}}: {"cannot be put back: full", "--rev 7", "stopped after 511"},
 		{historyErr: etcd.ErrCompacted}: {"unknown whether the last 255", "stopped after 255"},
 	} {
 		leases.uses = map[int64]etcd.LeaseUse{}
@@ -95,6 +126,31 @@ func TestRevokeLeasesStopsIfItMayHaveDeletedAKey(t *testing.T) {
 			leases.uses[i+1] = etcd.LeaseUse{Idle: time.Hour, HasKeys: i == 0}
 		}
 		contains(t, (&busyClient{leaseStore: leases}).in(demoState(3)).transcript(t, "revoke-leases demo -y"), says...)
+	}
+}
+
+func TestRevokeLeasesPutsBackOnlyWhatItHasDeleted(t *testing.T) {
+	leases := &leaseStore{uses: map[int64]etcd.LeaseUse{1: {Idle: time.Hour, TTL: 2 * time.Hour}}}
+	leases.deleted = []etcd.DeletedKey{deletedKey("late", 1, revokedAt), deletedKey("released by its client", 1, revokedAt-1)}
+	out := (&busyClient{leaseStore: leases}).in(demoState(3)).transcript(t, "revoke-leases demo -y")
+	if !slices.Equal(leases.putBack, []string{"late=v if at 0, for 2h0m0s"}) {
+		t.Errorf("it has put back %q:\n%s", leases.putBack, out)
+	}
+}
+
+func TestRevokeLeasesPutsAKeyBackAfterAnInterrupt(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	leases := &leaseStore{uses: map[int64]etcd.LeaseUse{1: {Idle: time.Hour, TTL: 2 * time.Hour}}, editErrs: []error{etcd.ErrNoLeader}}
+	leases.onRevoke = func(id int64) error {
+		interrupt()
+		leases.deleted = []etcd.DeletedKey{deletedKey("late", id, revokedAt)}
+		return etcd.ErrAmbiguous
+	}
+	env := (&busyClient{leaseStore: leases}).in(demoState(3))
+	env.ctx = ctx
+	if out := env.transcript(t, "revoke-leases demo -y"); len(leases.putBack) != 1 {
+		t.Errorf("it has put back %q:\n%s", leases.putBack, out)
 	}
 }
 

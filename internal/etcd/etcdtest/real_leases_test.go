@@ -57,16 +57,18 @@ func TestRealLeasesAreCountedAndRevokedDuringNoSpace(t *testing.T) {
 			use, err := revoker.LeaseUse(ctx, id)
 			must(t, err)
 			if !use.HasKeys && use.Idle > 0 {
-				must(t, revoker.RevokeLease(ctx, id))
+				_, err = revoker.RevokeLease(ctx, id)
+				must(t, err)
 			}
 		}
-		if puts, err := revoker.AttachedSince(ctx, mark, ids); err != nil || len(puts) > 0 {
+		if puts, err := revoker.DeletedSince(ctx, mark, ids); err != nil || len(puts) > 0 {
 			t.Errorf("without writes: %v, %v", puts, err)
 		}
 		if each := (before - inUse(2)) / leaked; each < 60 || each > 100 {
 			t.Errorf("a lease took %d bytes", each)
 		}
-		must(t, revoker.RevokeLease(ctx, ids[leaked]))
+		_, err = revoker.RevokeLease(ctx, ids[leaked])
+		must(t, err)
 		if _, err := revoker.LeaseUse(ctx, ids[leaked]); !errors.Is(err, etcd.ErrLeaseNotFound) {
 			t.Errorf("a revoked lease: %v", err)
 		}
@@ -89,9 +91,16 @@ func TestRealHistoryShowsAKeyThatARevocationDeleted(t *testing.T) {
 			_, err = client.Do(ctx, op)
 			must(t, err)
 		}
-		must(t, revoker.RevokeLease(ctx, ids[0]))
-		puts, err := revoker.AttachedSince(ctx, mark, ids)
-		if err != nil || len(puts) != 1 {
+		if use, err := revoker.LeaseUse(ctx, ids[0]); err != nil || use.TTL != 24*time.Hour {
+			t.Errorf("got %+v, %v", use, err)
+		}
+		if puts, err := revoker.DeletedSince(ctx, mark, ids); err != nil || len(puts) > 0 {
+			t.Errorf("before the revocation: %v, %v", puts, err)
+		}
+		revokedAt, err := revoker.RevokeLease(ctx, ids[0])
+		must(t, err)
+		puts, err := revoker.DeletedSince(ctx, mark, ids)
+		if err != nil || len(puts) != 1 || puts[0].DeletedAt != revokedAt || string(puts[0].Value) != "v" {
 			t.Fatalf("got %v, %v", puts, err)
 		}
 		old, err := client.Get(ctx, string(puts[0].Key), clientv3.WithRev(puts[0].ModRevision))
@@ -100,7 +109,7 @@ func TestRealHistoryShowsAKeyThatARevocationDeleted(t *testing.T) {
 		}
 		_, err = client.Compact(ctx, old.Header.Revision)
 		must(t, err)
-		if _, err := revoker.AttachedSince(ctx, mark, ids); !errors.Is(err, etcd.ErrCompacted) {
+		if _, err := revoker.DeletedSince(ctx, mark, ids); !errors.Is(err, etcd.ErrCompacted) {
 			t.Errorf("after a compaction: %v", err)
 		}
 	})

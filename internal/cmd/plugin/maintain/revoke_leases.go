@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,17 +27,20 @@ const (
 	// leasesPerBatch takes about a second. After each batch, the command looks for keys that it has deleted.
 	leasesPerBatch        = 256
 	leaseProgressInterval = 5 * time.Second
+	// minIdle allows for kube-apiserver, which attaches new keys to a lease for one minute.
+	minIdle = 2 * time.Minute
 
 	revokeRisk = `Each lease is checked just before it is revoked, but etcd cannot do both in one step. If a client attaches a key in
-between, that key is deleted: the command then stops, and names the key and the revision that has its value.
+between, the command puts that key back with its lease, and stops. The key is missing for about a second, and watchers see that.
 A client that uses a revoked lease later gets an error. Writes are slower meanwhile.`
 )
 
 // revokeOptions holds the flags of "revoke-leases", and its results.
 type revokeOptions struct {
 	cli.Target
-	idle time.Duration
-	yes  bool
+	idle      time.Duration
+	isIdleSet bool
+	yes       bool
 
 	revoked, withKeys, recent atomic.Int64
 }
@@ -49,11 +51,14 @@ func revokeLeasesCommand(s *cli.Session) *cobra.Command {
 		`Revoke idle leases that have no keys. A client that grants leases and never revokes them can fill the database, and no
 compaction frees them. Stop that client first. The command also works during NOSPACE.
 
+By default, a lease is idle once it has used up half its TTL, and at least two minutes. Clients renew earlier: etcd's Go
+client after a third of the TTL. --idle replaces both limits, so it can revoke a lease that a client keeps alive.
+
 `+revokeRisk,
 		`  kubectl etcd revoke-leases demo --dry-run
   kubectl etcd revoke-leases demo --idle 1h`, m.run)
-	// kube-apiserver attaches new keys to a lease for one minute.
-	cmd.Flags().DurationVar(&m.idle, "idle", 2*time.Minute, "Keep leases that were granted or renewed within this time")
+	cmd.Flags().DurationVar(&m.idle, "idle", 0, "Keep only leases that were granted or renewed within this time (default: half their TTL)")
+	cmd.PreRun = func(cmd *cobra.Command, _ []string) { m.isIdleSet = cmd.Flags().Changed("idle") }
 	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false, "Skip the confirmation")
 	s.DryRunFlag(cmd)
 	s.TimeoutFlag(cmd)
@@ -85,13 +90,27 @@ func (m *revokeOptions) run(ctx context.Context, o *remote.Observation) error {
 		return fmt.Errorf("stopped after %s idle leases: %w", ui.Number(m.revoked.Load()), err)
 	}
 	if recent := m.recent.Load(); recent > 0 {
-		_, _ = fmt.Fprintf(m.ErrOut, "%s leases without keys stay, because they were granted or renewed within %s. A new leader renews all. "+
-			"Try again later, or lower --idle.\n", ui.Number(recent), m.idle)
+		_, _ = fmt.Fprintf(m.ErrOut, "%s leases without keys stay, because they were granted or renewed %s.\n", ui.Number(recent), m.whyRecent())
 	}
 	if m.DryRun {
 		return m.PrintDryRun("revoke %s leases, and keep %s with keys", ui.Number(m.revoked.Load()), ui.Number(m.withKeys.Load()))
 	}
 	return m.Fprintf(m.Out, "Revoked %s leases, and kept %s with keys.\n", ui.Number(m.revoked.Load()), ui.Number(m.withKeys.Load()))
+}
+
+// idleAfter returns how long a lease must have been idle to be revoked.
+func (m *revokeOptions) idleAfter(use etcd.LeaseUse) time.Duration {
+	if m.isIdleSet {
+		return m.idle
+	}
+	return max(minIdle, use.TTL/2)
+}
+
+func (m *revokeOptions) whyRecent() string {
+	if m.isIdleSet {
+		return fmt.Sprintf("within %s. A new leader renews all. Try again later, or lower --idle", m.idle)
+	}
+	return "within half their TTL, or two minutes. A new leader renews all. If no client keeps such leases alive, add --idle 2m"
 }
 
 func listLeases(ctx context.Context, from *observe.Member) (etcd.LeaseRevoker, []int64, error) {
@@ -129,7 +148,7 @@ func (m *revokeOptions) revokeBatch(ctx context.Context, member etcd.LeaseRevoke
 	if err != nil {
 		return fmt.Errorf("read the revision: %w", err)
 	}
-	recorder := &revokeRecorder{LeaseRevoker: member}
+	recorder := &revokeRecorder{LeaseRevoker: member, sent: map[int64]revocation{}}
 	group, running := errgroup.WithContext(ctx)
 	group.SetLimit(parallelRevokes)
 	for _, id := range ids {
@@ -140,49 +159,7 @@ func (m *revokeOptions) revokeBatch(ctx context.Context, member etcd.LeaseRevoke
 			return retryLeaseStep(running, func(ctx context.Context) error { return m.revokeIfIdle(ctx, recorder, id) })
 		})
 	}
-	return errors.Join(group.Wait(), m.reportLostKeys(ctx, recorder, start))
-}
-
-// revokeRecorder remembers the leases whose revocation was sent and not denied. One that has timed out may take effect too.
-type revokeRecorder struct {
-	etcd.LeaseRevoker
-	mu   sync.Mutex
-	sent []int64
-}
-
-func (r *revokeRecorder) RevokeLease(ctx context.Context, id int64) error {
-	err := r.LeaseRevoker.RevokeLease(ctx, id)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !errors.Is(err, etcd.ErrPermission) {
-		r.sent = append(r.sent, id)
-	}
-	return err
-}
-
-// reportLostKeys returns an error unless the history shows that the revocations have deleted no key.
-func (m *revokeOptions) reportLostKeys(ctx context.Context, member *revokeRecorder, start etcd.HistoryMark) error {
-	if len(member.sent) == 0 {
-		return nil
-	}
-	var lost []etcd.Event
-	err := retryLeaseStep(ctx, func(ctx context.Context) (err error) {
-		lost, err = member.AttachedSince(ctx, start, member.sent)
-		return err
-	})
-	// Not in the error, whose text Ctrl-C or --timeout may replace.
-	for _, e := range lost {
-		_, _ = fmt.Fprintf(m.ErrOut, "Warning: the key %q was probably deleted with lease %x. Until the next compaction, "+
-			"etcdctl get --rev %d reads its value.\n", e.Key, e.Lease, e.ModRevision)
-	}
-	switch {
-	case err != nil:
-		_, _ = fmt.Fprintf(m.ErrOut, "Warning: it is unknown whether the last %d revocations have deleted keys.\n", len(member.sent))
-		return fmt.Errorf("read the history: %w", err)
-	case len(lost) > 0:
-		return errors.New("a client still attaches keys to idle leases: stop it, or raise --idle")
-	}
-	return nil
+	return errors.Join(group.Wait(), m.putKeysBack(context.WithoutCancel(ctx), recorder, start))
 }
 
 // retryLeaseStep repeats a step while the member is unavailable. It makes at least one attempt, and Ctrl-C interrupts none: otherwise a
@@ -199,7 +176,7 @@ func retryLeaseStep(ctx context.Context, step func(context.Context) error) error
 	return errors.Join(err, failed)
 }
 
-func (m *revokeOptions) revokeIfIdle(ctx context.Context, member etcd.LeaseRevoker, id int64) error {
+func (m *revokeOptions) revokeIfIdle(ctx context.Context, member *revokeRecorder, id int64) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // an older check must be repeated
 	defer cancel()
 	switch use, err := member.LeaseUse(ctx, id); {
@@ -208,12 +185,12 @@ func (m *revokeOptions) revokeIfIdle(ctx context.Context, member etcd.LeaseRevok
 		return fmt.Errorf("read lease %x: %w", id, err)
 	case use.HasKeys:
 		m.withKeys.Add(1)
-	case use.Idle < m.idle:
+	case use.Idle < m.idleAfter(use):
 		m.recent.Add(1)
 	case m.DryRun:
 		m.revoked.Add(1)
 	default:
-		if err := member.RevokeLease(ctx, id); err != nil {
+		if err := member.revoke(ctx, id, use.TTL); err != nil {
 			return fmt.Errorf("revoke lease %x: %w", id, err)
 		}
 		m.revoked.Add(1)
