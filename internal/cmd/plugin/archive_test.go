@@ -183,15 +183,16 @@ func TestKeysComeBackAndASecondRunChangesNothing(t *testing.T) {
 		users int
 		keys  string
 	}{
-		"":                             {300, appRestored},
-		"--only-missing":               {300, "config=new config2=new lock/alive=@60 same=old /other=new"},
-		"--renew-leases":               {300, "config=old lock/alive=@60 lock/ended=@60 same=old /other=new"},
-		"--prefix /app/config --exact": {0, "config=old config2=new same=old /other=new"},
+		"/app/":                {300, appRestored},
+		"/app/ --only-missing": {300, "config=new config2=new lock/alive=@60 same=old /other=new"},
+		"/app/ --renew-leases": {300, "config=old lock/alive=@60 lock/ended=@60 same=old /other=new"},
+		"/app/config --exact":  {0, "config=old config2=new same=old /other=new"},
 	} {
 		env, member := accidentEnv(t)
-		contains(t, env.transcript(t, restoreApp+" --apply "+flags), "Done")
+		line := "restore-keys demo --until 20m --apply --prefix " + flags
+		contains(t, env.transcript(t, line), "Done")
 		member.has(t, want.users, want.keys)
-		contains(t, env.transcript(t, restoreApp+" --apply "+flags), "nothing to change")
+		contains(t, env.transcript(t, line), "nothing to change")
 	}
 }
 

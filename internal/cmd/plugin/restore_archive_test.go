@@ -75,7 +75,7 @@ func TestBadPointsAreRefused(t *testing.T) {
 		"other --until-revision 7":                           "other has no continuous backup",
 		"demo --standby":                                     "cannot become a standby",
 	} {
-		_, err := withPoints(t, restoreEnv(nil)).run(t, strings.Fields("restore "+args+" --apply")...)
+		_, err := withPoints(t, restoreEnv(nil)).run(t, strings.Fields("restore "+args+" --yes")...)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", args, err, want)
 		}

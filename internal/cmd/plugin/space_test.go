@@ -119,7 +119,7 @@ func TestRevokeLeasesStopsIfItMayHaveDeletedAKey(t *testing.T) {
 	for leases, says := range map[*leaseStore][]string{
 		{deleted: late}: {"Checked 256 of 1,000", `"late" was deleted`, "exists again", "stopped after 511"},
 		{deleted: late, editErrs: []error{errors.New("full")}}: {"cannot be put back: full", "--rev 7", "stopped after 511"},
-		{historyErr: etcd.ErrCompacted}: {"unknown whether the last 255", "stopped after 255"},
+		{historyErr: etcd.ErrCompacted}:                        {"unknown whether the last 255", "stopped after 255"},
 	} {
 		leases.uses = map[int64]etcd.LeaseUse{}
 		for i := range int64(1000) {

@@ -20,9 +20,12 @@ var flagKinds = map[string][]string{
 	"like": {"etcd", "etcdcluster", "etcdsnapshotschedule", "etcdss"}, "from": {"etcdsnapshot", "persistentvolumeclaim"},
 }
 
-// acceptSpellings wraps the flags of cmd and all its subcommands in lenientValue.
+// acceptSpellings wraps the flags of cmd and all its subcommands in lenientValue or singleValue.
 func acceptSpellings(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if f.Value.Type() == "string" && (f.Name == "prefix" || f.Name == "changes") {
+			f.Value = singleValue{f.Value, f}
+		}
 		if f.Value.Type() == "duration" || flagKinds[f.Name] != nil || f.Name == "version" || f.Name == "file" {
 			f.Value = lenientValue{f.Value, f.Name}
 			if f.DefValue == "0s" || f.DefValue == "[]" {
@@ -33,6 +36,20 @@ func acceptSpellings(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		acceptSpellings(sub)
 	}
+}
+
+// singleValue refuses a second value for a flag that selects keys. pflag would drop the first one silently.
+type singleValue struct {
+	pflag.Value
+	flag *pflag.Flag
+}
+
+// Set implements pflag.Value.
+func (v singleValue) Set(text string) error {
+	if v.flag.Changed && text != v.String() {
+		return errors.New("it takes one value: run the command once for each prefix")
+	}
+	return v.Value.Set(text)
 }
 
 // lenientValue normalizes common spellings before a flag parses them: 7d, v3.6.1, ~/file and KIND/NAME.

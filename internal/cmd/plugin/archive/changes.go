@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -22,7 +23,8 @@ type search struct {
 	sinceText, untilText string
 	limit                int
 
-	found changeList
+	found  changeList
+	finder accidentFinder
 }
 
 // changeList is the output of a search.
@@ -32,7 +34,7 @@ type changeList struct {
 	Since      time.Time `json:"since"`
 	Until      time.Time `json:"until,omitzero"`
 	Changes    []change  `json:"changes"`
-	// Limited means that the search has stopped at --limit.
+	// Limited means that the period has more changes than --limit.
 	Limited bool `json:"limited,omitempty"`
 	// Unknown describes the revisions that could not be searched.
 	Unknown []string `json:"unknown,omitempty"`
@@ -78,7 +80,7 @@ func (q *search) view(ctx context.Context) (cli.Result, error) {
 	if err != nil {
 		return cli.Result{}, err
 	}
-	for i := len(summaries) - 1; i >= 0 && !q.found.Limited; i-- {
+	for i := len(summaries) - 1; i >= 0; i-- {
 		segments, err := q.segmentsOf(ctx, a, summaries[i].ID)
 		if err == nil {
 			err = q.read(ctx, a, segments)
@@ -126,9 +128,6 @@ func (q *search) read(ctx context.Context, a archive.Archive, segments []archive
 			return err
 		case !c.Time.Before(q.found.Since) && !q.isTooNew(c.Time):
 			q.add(segments[0].Timeline, c)
-			if q.found.Limited {
-				return nil
-			}
 		}
 	}
 	return nil
@@ -142,16 +141,22 @@ func (q *search) add(timeline string, c archive.Change) {
 		case !q.keys.has(kv.Key):
 		case row.Deleted:
 			found.Deleted = append(found.Deleted, bytes.Clone(kv.Key))
+			q.finder.addDeletion(found.Point, kv.Key)
 		case kv.Version == 1:
 			found.Created = append(found.Created, bytes.Clone(kv.Key))
+			q.finder.addWrite(found.Point, kv.Key, true)
 		default:
 			found.Updated = append(found.Updated, bytes.Clone(kv.Key))
+			q.finder.addWrite(found.Point, kv.Key, false)
 		}
 	}
 	listsPuts := !q.onlyDeleted && len(found.Created)+len(found.Updated) > 0
-	if len(found.Deleted) > 0 || listsPuts {
+	switch {
+	case len(found.Deleted) == 0 && !listsPuts:
+	case q.limit > 0 && len(q.found.Changes) == q.limit:
+		q.found.Limited = true
+	default:
 		q.found.Changes = append(q.found.Changes, found)
-		q.found.Limited = len(q.found.Changes) == q.limit
 	}
 }
 
@@ -169,28 +174,41 @@ func (q *search) text(p ui.Page, end time.Time) string {
 		return notes.String() + p.Field("Found", "no such change; an earlier --since searches further back", ui.Plain)
 	}
 	if q.found.Limited {
-		notes.WriteString(p.Field("Stopped", "after "+ui.Plural(q.limit, "revision")+"; a higher --limit lists older ones", ui.Yellow))
+		notes.WriteString(p.Field("Listed", "only "+ui.Plural(q.limit, "revision")+"; a higher --limit lists older ones", ui.Plain))
 	}
 	return q.table(p) + "\n" + notes.String() + q.suggestion(p)
 }
 
-// suggestion prints the command that restores the state before the largest deletion, or else before the newest change.
-// Among deletions of equal size it picks the oldest, because a client may delete keys one by one.
+// suggestion prints the command that undoes the largest run of deletions, or else the newest change. It ignores --limit.
 func (q *search) suggestion(p ui.Page) string {
-	worst := q.found.Changes[0]
-	for _, c := range q.found.Changes { // the newest comes first
-		isAsLarge := len(c.Deleted) == len(worst.Deleted) && len(c.Deleted) > 0 && c.Timeline == worst.Timeline
-		if isAsLarge || len(c.Deleted) > len(worst.Deleted) {
-			worst = c
-		}
+	a := q.finder.accident()
+	if len(a.keys) == 0 {
+		newest := q.found.Changes[0]
+		return p.Field("Next", fmt.Sprintf("to preview a restore of the state before revision %d:", newest.Revision), ui.Plain) +
+			p.CommandField("", q.commandBefore(newest.Point, selectionOf(slices.Concat(newest.Created, newest.Updated))), ui.Plain)
 	}
+	when := fmt.Sprintf("revision %d, at %s", a.first.Revision, ui.Time(a.first.Time))
+	if a.last.Revision != a.first.Revision {
+		when = fmt.Sprintf("revisions %d to %d, from %s to %s", a.first.Revision, a.last.Revision, ui.Time(a.first.Time), ui.Time(a.last.Time))
+	}
+	text := p.Field("Deleted", ui.Plural(len(a.keys), "key")+" in "+when, ui.Red)
+	if others := len(q.finder.deletions) - len(a.keys); others > 0 {
+		text += p.Field("Warning", "the command below may not undo "+ui.Plural(others, "other deletion")+
+			". To select other ones, narrow the prefix, --since or --until", ui.Yellow)
+	}
+	if a.first.Time.Sub(q.found.Since) < accidentPause {
+		text += p.Field("Warning", "the deletions may have begun before the period. To include those, use an earlier --since", ui.Yellow)
+	}
+	return text + p.Field("Next", "to preview how these keys come back:", ui.Plain) +
+		p.CommandField("", q.commandBefore(a.first, selectionOf(a.keys))+" --only-missing", ui.Plain)
+}
+
+func (q *search) commandBefore(change archive.Point, keys selection) string {
 	cluster := "CLUSTER"
 	if q.cluster != nil {
 		cluster = q.cluster.Name
 	}
-	before := archive.Point{Timeline: worst.Timeline, Revision: worst.Revision - 1}
-	return p.Field("Next", fmt.Sprintf("to preview a restore of the state before revision %d:", worst.Revision), ui.Plain) +
-		p.CommandField("", q.restoreCommand(cluster, q.keys, before), ui.Plain)
+	return q.restoreCommand(cluster, keys, archive.Point{Timeline: change.Timeline, Revision: change.Revision - 1})
 }
 
 func (q *search) table(p ui.Page) string {

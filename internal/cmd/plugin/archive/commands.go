@@ -27,7 +27,8 @@ func archiveCommand(s *cli.Session) *cobra.Command {
 		Short: "Show what a continuous backup can restore, or find the revisions that changed keys",
 		Long: `Show the timelines in the archive of a continuous backup: the periods that can be restored, gaps, and snapshots.
 With --changes, list the revisions that have written or deleted keys with a prefix, newest first. Values are never shown.
-In JSON and YAML, keys are in base64.
+In JSON and YAML, keys are in base64. The table ends with a command that brings back the largest run of deletions in the
+whole period, whatever --limit lists. A pause of ten minutes ends a run.
 
 Times may be "10m ago", 14:30, "yesterday 14:30", "2026-12-27 09:41 UTC" or 2026-12-27T09:41:07Z. A time without a zone
 is local. The output is in UTC.
