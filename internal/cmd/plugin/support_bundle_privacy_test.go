@@ -43,6 +43,20 @@ func TestSupportBundleHasNoValueOfAnExtraFlag(t *testing.T) {
 	contains(t, files["demo-support/objects/pods.yaml"], "--earlier=(cut)", "--listen-client-urls=http", "--state-dir=/")
 }
 
+func TestSupportBundleHasNoShortValueBesideItsName(t *testing.T) {
+	s := demoState(1)
+	s.Cluster.Spec.Env = []v1alpha2.EnvVar{{Name: "ETCD_PIN", Value: "sword"}, {Name: "GOMAXPROCS", Value: "2"}}
+	s.Cluster.Spec.ExtraArgs = map[string]string{"code": "sword$"}
+	s.Members[0].Object.Status.Failure = &v1alpha2.MemberFailure{Reason: "ConfigurationRefused", Message: "bad ETCD_PIN=sword"}
+	files := bundleOf(t, testEnv{state: s, memberLog: `ETCD_PIN=sword
+{"error":"invalid value \"sword\" for ETCD_PIN"}
+invalid value "sword$" for flag -code
+GOMAXPROCS=2 on port 2379
+2 members`})
+	expectNoSword(t, files)
+	contains(t, files["demo-support/logs/"+names[0]+"-etcd.txt"], "GOMAXPROCS=(cut) on port 2379", "2 members")
+}
+
 func TestSupportBundleHasNoLoginOrTokenOfAURL(t *testing.T) {
 	s := demoState(1)
 	s.Members[0].Object.Status.Failure = &v1alpha2.MemberFailure{Message: "get https://sword@store.example/a?sig=sword: refused"}
