@@ -1393,6 +1393,14 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              exposeWithoutAuthentication:
+                description: ExposeWithoutAuthentication admits clients from anywhere
+                  although they need neither a certificate nor a password. Without
+                  it, such a cluster gets a NetworkPolicy that admits only its own
+                  namespace and the operator, and cannot get a LoadBalancer or NodePort.
+                  It does not change the policies of networkPolicy. A change takes
+                  effect immediately.
+                type: boolean
               extraArgs:
                 additionalProperties:
                   type: string
@@ -3432,6 +3440,23 @@ spec:
               optionalOldSelf: true
               rule: (!self.?standby.orValue(false) || !self.?bootstrap.?restore.?orEmpty.orValue(false))
                 || oldSelf.hasValue() && self == oldSelf.value()
+            - fieldPath: .clientService.type
+              message: 'a LoadBalancer or NodePort would let anyone read and change
+                the data, because clients need neither a certificate nor a password:
+                require certificates with tls.client, set auth.enabled, or accept
+                that with exposeWithoutAuthentication: true'
+              optionalOldSelf: true
+              rule: self.?clientService.?type.orValue('ClusterIP') == 'ClusterIP'
+                || !(!self.?auth.?enabled.orValue(false) && (self.?tls.?client.?acceptPlaintext.orValue(false)
+                || !self.?tls.?client.?operatorClientSecretRef.hasValue() && !self.?tls.?client.?certManager.?operatorClientIssuerRef.hasValue()
+                && self.?tls.?client.?auto.?clientAuthentication.orValue('None') ==
+                'None') && !self.?exposeWithoutAuthentication.orValue(false)) || oldSelf.hasValue()
+                && oldSelf.value().?clientService.?type.orValue('ClusterIP') == self.clientService.type
+                && !oldSelf.value().?auth.?enabled.orValue(false) && (oldSelf.value().?tls.?client.?acceptPlaintext.orValue(false)
+                || !oldSelf.value().?tls.?client.?operatorClientSecretRef.hasValue()
+                && !oldSelf.value().?tls.?client.?certManager.?operatorClientIssuerRef.hasValue()
+                && oldSelf.value().?tls.?client.?auto.?clientAuthentication.orValue('None')
+                == 'None') && !oldSelf.value().?exposeWithoutAuthentication.orValue(false)
           status:
             default:
               observedGeneration: -1
@@ -3824,6 +3849,12 @@ spec:
                   on disk. It is updated when it has changed noticeably.
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
+              defaultNetworkPolicy:
+                description: DefaultNetworkPolicy is true if the cluster admits only
+                  its own namespace whenever clients need neither a certificate nor
+                  a password. It is set at the bootstrap. Clusters that were taken
+                  over, have joined, or come from older operators do not have it.
+                type: boolean
               externalEndpoints:
                 description: ExternalEndpoints are the addresses and ports at which
                   clients outside Kubernetes reach the cluster, as in spec.clientService.
@@ -12707,6 +12738,16 @@ rules:
   - create
   - patch
 - apiGroups:
+  - networking.k8s.io
+  resources:
+  - networkpolicies
+  verbs:
+  - create
+  - delete
+  - list
+  - update
+  - watch
+- apiGroups:
   - policy
   resources:
   - poddisruptionbudgets
@@ -12959,6 +13000,8 @@ spec:
               value: "localhost/etcd-operator:dev"
             - name: PROTECT_DEFINITIONS
               value: "true"
+            - name: OPERATOR_PODS
+              value: "etcd-operator-system:app.kubernetes.io/instance=etcd-operator,app.kubernetes.io/name=etcd-operator"
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE

@@ -58,8 +58,8 @@ type NetworkPeer struct {
 // LabelSnapshotOf on a snapshot Pod is the name of the EtcdCluster. NetworkPolicies select the Pod by it.
 const LabelSnapshotOf = "etcd-operator.cozystack.io/snapshot-of"
 
-// ConditionNetworkPolicyReady is True when the NetworkPolicies of a cluster match spec.networkPolicy. It is absent once the field and
-// the policies are gone.
+// ConditionNetworkPolicyReady is True when the NetworkPolicies of a cluster match its spec. It is absent while the cluster needs
+// none, and has none.
 const ConditionNetworkPolicyReady = "NetworkPolicyReady"
 
 // Reasons of the condition NetworkPolicyReady, in addition to ReasonNameTaken.

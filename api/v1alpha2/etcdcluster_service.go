@@ -3,7 +3,7 @@ package v1alpha2
 import corev1 "k8s.io/api/core/v1"
 
 // ClientServiceSpec configures the Service <cluster>-client. With the type LoadBalancer or NodePort, clients outside
-// Kubernetes can connect. Protect such a cluster with tls.client.
+// Kubernetes can connect. These types need client certificates, auth.enabled, or exposeWithoutAuthentication.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.nodePort) || has(self.type) && self.type != 'ClusterIP'",fieldPath=".nodePort",message="nodePort needs the type NodePort or LoadBalancer"
 // +kubebuilder:validation:XValidation:rule="!has(self.loadBalancerClass) && !has(self.loadBalancerSourceRanges) || has(self.type) && self.type == 'LoadBalancer'",message="loadBalancerClass and loadBalancerSourceRanges need the type LoadBalancer"

@@ -63,6 +63,11 @@ type EtcdClusterStatus struct {
 	// +optional
 	SpreadWithNodeAffinity bool `json:"spreadWithNodeAffinity,omitempty"`
 
+	// DefaultNetworkPolicy is true if the cluster admits only its own namespace whenever clients need neither a certificate nor a
+	// password. It is set at the bootstrap. Clusters that were taken over, have joined, or come from older operators do not have it.
+	// +optional
+	DefaultNetworkPolicy bool `json:"defaultNetworkPolicy,omitempty"`
+
 	// LastOrdinal is the highest member number that was assigned. Numbers are never reused.
 	// +optional
 	LastOrdinal int64 `json:"lastOrdinal,omitempty"`

@@ -70,6 +70,7 @@ type EtcdClusterList struct {
 // +kubebuilder:validation:XValidation:rule="!self.?auth.?users.hasValue() || self.auth.users.all(u, has(u.passwordSecretRef)) || !self.?tls.?client.hasValue() || (has(self.tls.client.operatorClientSecretRef) || self.tls.client.?certManager.?operatorClientIssuerRef.hasValue() || has(self.tls.client.auto) && self.tls.client.auto.?clientAuthentication.orValue('Required') != 'None')",message="each of auth.users needs passwordSecretRef, unless tls.client requires client certificates"
 // +kubebuilder:validation:XValidation:rule="!has(self.standby) || !self.standby || has(self.bootstrap) && has(self.bootstrap.restore) && has(self.bootstrap.restore.until) && !has(self.bootstrap.restore.until.time) && !has(self.bootstrap.restore.until.revision)",message="standby needs bootstrap.restore.until, without time and revision"
 // +kubebuilder:validation:XValidation:rule="!self.?standby.orValue(false) || !self.?bootstrap.?restore.?orEmpty.orValue(false)",message="a standby waits for its archive: remove bootstrap.restore.orEmpty"
+// +kubebuilder:validation:XValidation:rule="self.?clientService.?type.orValue('ClusterIP') == 'ClusterIP' || !(!self.?auth.?enabled.orValue(false) && (self.?tls.?client.?acceptPlaintext.orValue(false) || !self.?tls.?client.?operatorClientSecretRef.hasValue() && !self.?tls.?client.?certManager.?operatorClientIssuerRef.hasValue() && self.?tls.?client.?auto.?clientAuthentication.orValue('None') == 'None') && !self.?exposeWithoutAuthentication.orValue(false)) || oldSelf.hasValue() && oldSelf.value().?clientService.?type.orValue('ClusterIP') == self.clientService.type && !oldSelf.value().?auth.?enabled.orValue(false) && (oldSelf.value().?tls.?client.?acceptPlaintext.orValue(false) || !oldSelf.value().?tls.?client.?operatorClientSecretRef.hasValue() && !oldSelf.value().?tls.?client.?certManager.?operatorClientIssuerRef.hasValue() && oldSelf.value().?tls.?client.?auto.?clientAuthentication.orValue('None') == 'None') && !oldSelf.value().?exposeWithoutAuthentication.orValue(false)",optionalOldSelf=true,fieldPath=".clientService.type",message="a LoadBalancer or NodePort would let anyone read and change the data, because clients need neither a certificate nor a password: require certificates with tls.client, set auth.enabled, or accept that with exposeWithoutAuthentication: true"
 type EtcdClusterSpec struct {
 	// Replicas is the number of members. 0 pauses the cluster: all members stop, their volumes and identities stay.
 	//
@@ -133,6 +134,12 @@ type EtcdClusterSpec struct {
 	// operator needs the chart value networkPolicy.forClusters. A change takes effect immediately.
 	// +optional
 	NetworkPolicy *NetworkPolicySpec `json:"networkPolicy,omitempty"`
+
+	// ExposeWithoutAuthentication admits clients from anywhere although they need neither a certificate nor a password. Without it,
+	// such a cluster gets a NetworkPolicy that admits only its own namespace and the operator, and cannot get a LoadBalancer or
+	// NodePort. It does not change the policies of networkPolicy. A change takes effect immediately.
+	// +optional
+	ExposeWithoutAuthentication bool `json:"exposeWithoutAuthentication,omitempty"`
 
 	// Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
 	// unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source, and

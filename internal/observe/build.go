@@ -60,6 +60,7 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 		SinceLastStep:    timeSince(lastStepTime(s.Cluster), now),
 		ProgressDeadline: progressDeadline(s.Cluster),
 	}
+	c.PolicyPending, c.PolicyRefusal = s.pendingPolicy()
 	s.Join().setJoin(&c)
 	s.setReplacementPolicy(&c, now)
 	s.setVolumes(&c, now)

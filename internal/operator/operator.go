@@ -97,7 +97,7 @@ func (o *Operator) wireMembers(s Settings, d Dependencies) {
 		Rollouts:     o.newLimiter(s.Limits.Rollouts, cluster.RunningRollouts),
 		Moves:        o.newLimiter(plan.MaxMoves, cluster.RunningMoves),
 
-		ShutdownDelay: s.ShutdownDelay,
+		ShutdownDelay: s.ShutdownDelay, DefaultNetworkPolicy: s.OperatorPods != nil,
 	}
 	o.Member = &member.Reconciler{
 		Client: d.Client, APIReader: d.APIReader, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now,
@@ -126,7 +126,10 @@ func (o *Operator) wireAccess(s Settings, d Dependencies) {
 	o.TokenKey = &tokenkey.Reconciler{Client: d.Client, APIReader: d.APIReader, Recorder: d.Recorder}
 	o.Connection = &connection.Reconciler{Client: d.Client, APIReader: d.APIReader, Recorder: d.Recorder}
 	o.Leftover = &leftover.Reconciler{Client: d.Client, APIReader: d.APIReader}
-	o.Network = &network.Reconciler{Client: d.Client, APIReader: d.APIReader, Recorder: d.Recorder, Now: d.Clock.Now, Operator: s.OperatorPods}
+	o.Network = &network.Reconciler{
+		Client: d.Client, APIReader: d.APIReader, Recorder: d.Recorder, Now: d.Clock.Now,
+		Operator: s.OperatorPods, AllowSpec: s.AllowNetworkPolicies,
+	}
 }
 
 func (o *Operator) wireBackups(s Settings, d Dependencies) {

@@ -38,6 +38,8 @@ type Settings struct {
 	ProtectDefinitions bool
 	// OperatorPods selects the operator's Pods in the NetworkPolicies of clusters; nil forbids such policies.
 	OperatorPods *v1alpha2.NetworkPeer
+	// AllowNetworkPolicies lets clusters have the policies of spec.networkPolicy, and not only the default one.
+	AllowNetworkPolicies bool
 	// ShardName names this installation.
 	ShardName string
 	// Limits apply across all clusters of this installation.

@@ -113,12 +113,18 @@ func resumeUnrecorded(c Cluster) (Decision, bool) {
 	return resumeMembers(c)
 }
 
-// awaitRoot keeps members that start with authentication enabled from being created until the root credentials are recorded.
-func awaitRoot(c Cluster) (Decision, bool) {
-	if !c.RootUnprepared {
-		return noDecision()
+// awaitProtection keeps the first members from being created until the root credentials are recorded, or their NetworkPolicy exists.
+func awaitProtection(c Cluster) (Decision, bool) {
+	switch {
+	case c.RootUnprepared:
+		return waitFor(reasons.AuthPending, "members cannot start until authentication is set up: "+c.AuthPendingReason, progress.RepairDelay)
+	case c.PolicyRefusal != "":
+		return waitFor(reasons.ObjectRefused, "members cannot start without a NetworkPolicy, because clients need neither a certificate nor "+
+			"a password: "+c.PolicyRefusal+"; to start without one, set spec.exposeWithoutAuthentication", progress.RepairDelay)
+	case c.PolicyPending:
+		return waitFor(reasons.ApplyingObjects, "waiting for the NetworkPolicy, before the first member starts", progress.RetryDelay)
 	}
-	return waitFor(reasons.AuthPending, "members cannot start until authentication is set up: "+c.AuthPendingReason, progress.RepairDelay)
+	return noDecision()
 }
 
 // formCluster creates the initial members, lets them start, and records the cluster ID once they have formed the cluster.

@@ -64,6 +64,9 @@ type Cluster struct {
 	RootUnprepared   bool // the first members have to start with authentication on, and root's credentials are not recorded yet
 	LacksMutualTrust bool // members do not accept each other's certificates until they restart
 
+	PolicyPending bool   // only a NetworkPolicy would protect the first members, and it does not exist yet
+	PolicyRefusal string // why it cannot be created
+
 	Assessment
 	RolloutChoice RolloutChoice
 

@@ -57,8 +57,9 @@ var formingRules = []rule{
 		doc: "TLS first: a new cluster gets no member until the CAs that members must trust are known."},
 	{name: "enter", decide: enterCluster, does: repairs, blocks: allWork, join: onlyInJoin,
 		doc: "With spec.join, no cluster is bootstrapped. The external cluster is validated, and recorded with its members."},
-	{name: "protect", decide: awaitRoot, blocks: allWork,
-		doc: "Authentication first: with authentication enabled, a new cluster gets no member until the operator has root's credentials."},
+	{name: "protect", decide: awaitProtection, blocks: allWork,
+		doc: "Authentication first: with authentication enabled, a new cluster gets no member until the operator has root's credentials. " +
+			"One whose clients need neither a certificate nor a password waits for its NetworkPolicy."},
 	{name: "form", decide: formCluster, does: repairs, blocks: allWork &^ room, interrupts: Restart,
 		doc: "All initial members start at once. One that cannot start, or that rejects the operator, restarts with corrected settings. " +
 			"The cluster ID is recorded once."},

@@ -223,6 +223,10 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 		c.TrustUnknown = true
 	case "root-unprepared":
 		c.RootUnprepared, c.AuthPendingReason = true, "waiting for the Secret with the password of root"
+	case "policy-pending":
+		c.PolicyPending = true
+	case "policy-refused":
+		c.PolicyPending, c.PolicyRefusal = true, "create NetworkPolicy db-default: exceeded quota"
 	case "tls-problem":
 		c.TLSProblem = "client: the Secret web is missing"
 	case "auth":

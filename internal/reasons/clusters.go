@@ -65,7 +65,7 @@ var clusters = []Reason{
 		"See the message for the problem of each member. Correct the spec, or delete the EtcdCluster and create it again: it holds no data yet."},
 	{Recording, "The operator records the cluster ID.", ""},
 	{RecordingMember, "The operator records a member's etcd member ID and its PVC in the status of the EtcdMember.", ""},
-	{ApplyingObjects, "The operator creates or corrects a Service or the PodDisruptionBudget.", ""},
+	{ApplyingObjects, "The operator creates or corrects a Service or the PodDisruptionBudget, or the NetworkPolicy of a new cluster.", ""},
 	{ClientServiceMissing, "The client Service is created once the status records a majority of the voters.", ""},
 	{Restoring, "The first member is being created from the snapshot in `spec.bootstrap`.", ""},
 	{Standby, "The cluster follows an archive, and serves no clients until it is [promoted](../operations/standby.md).", ""},

@@ -149,6 +149,7 @@ func ArchivedSpec(c *v1alpha2.EtcdCluster) json.RawMessage {
 	spec.Recovery = nil
 	spec.Join = nil
 	spec.Standby = false
+	spec.ExposeWithoutAuthentication = ExposesWithoutAuthentication(c)
 	spec.Version = WantedVersion(c)
 	spec.Storage = StorageForRestore(c)
 	if text := encodeJSON(spec); len(text) <= maxRecordedSpec {

@@ -29,9 +29,7 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 	members := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelCluster: c.Name}}
 	helpers := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelCluster: "", v1alpha2.LabelClusterUID: string(c.UID)}}
 	agents := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelSnapshotOf: SnapshotLabel(c.Name)}}
-	// Admit all shards, because the cluster may move to one that cannot update the policies. This does not replace the parameter operator:
-	// Pods from the Deployment of version 0.5 may lack the shards' label.
-	shards := v1alpha2.NetworkPeer{Namespace: operator.Namespace, PodLabels: map[string]string{labelName: "etcd-operator"}}
+	shards := allShards(operator)
 	clients := spec.Clients
 	if clients == nil {
 		clients = []v1alpha2.NetworkPeer{{Namespace: c.Namespace}}
@@ -64,11 +62,20 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 	return []*networkingv1.NetworkPolicy{m.NetworkPolicy, h.NetworkPolicy, a.NetworkPolicy}
 }
 
+// allShards selects the Pods of all shards, because the cluster may move to one that cannot update the policies. This does not replace
+// operator: Pods from the Deployment of version 0.5 may lack the shards' label.
+func allShards(operator v1alpha2.NetworkPeer) v1alpha2.NetworkPeer {
+	return v1alpha2.NetworkPeer{Namespace: operator.Namespace, PodLabels: map[string]string{labelName: "etcd-operator"}}
+}
+
+func newMemberLabels(c *v1alpha2.EtcdCluster) labels.Set {
+	return labels.Merge(allowedMetadata(c.Spec.AdditionalMetadata).Labels, Labels(c.Name, c.UID, componentMember))
+}
+
 // IsolatesMembers reports whether a policy applies to one of these Pods of c, or to a member that c creates later.
 func IsolatesMembers(p *networkingv1.NetworkPolicy, c *v1alpha2.EtcdCluster, pods []corev1.Pod) bool {
 	selector, err := metav1.LabelSelectorAsSelector(&p.Spec.PodSelector)
-	later := labels.Merge(allowedMetadata(c.Spec.AdditionalMetadata).Labels, Labels(c.Name, c.UID, componentMember))
-	return err != nil || selector.Matches(later) ||
+	return err != nil || selector.Matches(newMemberLabels(c)) ||
 		slices.ContainsFunc(pods, func(pod corev1.Pod) bool { return selector.Matches(labels.Set(pod.Labels)) })
 }
 

@@ -32,7 +32,7 @@ func withoutNetworkPolicy(o *v1alpha2.EtcdCluster) { o.Spec.NetworkPolicy = nil 
 // TestNetworkPolicyIsTurnedOnAndOffUnderLoad does so first in an open namespace, and then in one that denies all connections.
 func TestNetworkPolicyIsTurnedOnAndOffUnderLoad(t *testing.T) {
 	parallel(t, 3)
-	c := newCluster(t)
+	c := newCluster(t, exposed)
 	testbed.EnforcePolicies(t, c.namespace)
 	c.awaitReady(3)
 	c.startClientPods("shop", "stranger")
@@ -128,10 +128,15 @@ func denyByDefault(t *testing.T, namespace string) {
 // startClientPods starts Pods with etcdctl. The image has no shell, so an idle gateway keeps them running.
 func (c *cluster) startClientPods(names ...string) {
 	c.t.Helper()
+	c.startClientPodsIn(c.namespace, names...)
+}
+
+func (c *cluster) startClientPodsIn(namespace string, names ...string) {
+	c.t.Helper()
 	like := c.pods()[0].Spec
 	for _, name := range names {
 		c.Expect(testbed.Create(c.ctx, &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: name, Labels: map[string]string{"app": name, "tier": "client"}},
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{"app": name, "tier": "client"}},
 			Spec: corev1.PodSpec{SecurityContext: like.SecurityContext, Containers: []corev1.Container{{
 				Name: "client", Image: bed.EtcdImage(etcdVersion), Command: []string{"/usr/local/bin/etcd", "gateway", "start"},
 				SecurityContext: like.Containers[0].SecurityContext,

@@ -67,6 +67,8 @@ var fieldTests = map[string]fieldTest{
 	"clientService.loadBalancerClass":        {test: "TestRunningClusterIsOpenedToClientsOutside"},
 	"clientService.loadBalancerSourceRanges": {test: "TestRunningClusterIsOpenedToClientsOutside"},
 
+	"exposeWithoutAuthentication": {test: "TestNewClusterWithoutAuthenticationAdmitsOnlyItsNamespace"},
+
 	"networkPolicy.clients[].namespace":       {test: "TestNetworkPolicyIsTurnedOnAndOffUnderLoad"},
 	"networkPolicy.clients[].namespaceLabels": {test: "TestNetworkPolicyIsTurnedOnAndOffUnderLoad"},
 	"networkPolicy.clients[].podLabels":       {test: "TestNetworkPolicyIsTurnedOnAndOffUnderLoad"},

@@ -242,8 +242,11 @@ var suites = map[string][]string{
 		"TestOfficialClusterIsMigratedWithoutARestart", "TestStatefulSetClusterIsMigratedWithoutARestart",
 		"TestStatefulSetClusterKeepsItsAuthentication",
 	},
-	"join":    {"TestRunningEtcdIsJoined"},
-	"network": {"TestNetworkPolicyIsTurnedOnAndOffUnderLoad", "TestNetworkPolicyLetsAClusterLiveUnderDefaultDeny"},
+	"join": {"TestRunningEtcdIsJoined"},
+	"network": {
+		"TestNetworkPolicyIsTurnedOnAndOffUnderLoad", "TestNetworkPolicyLetsAClusterLiveUnderDefaultDeny",
+		"TestNewClusterWithoutAuthenticationAdmitsOnlyItsNamespace",
+	},
 	"upgrade": {
 		"TestOperatorUpgradeCompletesRecoveriesInEveryPhase",
 		"TestOperatorUpgradeContinuesAnEncryptedArchive",

@@ -79,7 +79,7 @@ var Table = []Feature{
 	{Name: TLS, Fields: []string{"tls"}, TurnOn: encrypt},
 	{Name: Auth, Fields: []string{"auth.enabled", "auth.rootCredentialsSecretRef", "auth.users", "auth.roles"}, TurnOn: logIn, Needs: TLS},
 	{Name: SignedTokens, Fields: []string{"auth.signedTokens"}, TurnOn: signTokens, Needs: Auth},
-	{Name: Network, Fields: []string{"networkPolicy", "clientService"}, TurnOn: limitTraffic},
+	{Name: Network, Fields: []string{"networkPolicy", "clientService", "exposeWithoutAuthentication"}, TurnOn: limitTraffic},
 	{Name: Tuning, Fields: []string{"options", "additionalMetadata", "imageRepository", "imageTagSuffix", "extraArgs", "env"}, TurnOn: tune},
 	{
 		Name: Retention, TurnOn: retainVolumes,

@@ -47,6 +47,7 @@ func TestObjectsOfVersion05CanBeUpdated(t *testing.T) {
 		{"a name with a dot", "EtcdCluster", "a.b", `{version: 3.6.11, replicas: 3, storage: {size: 1Gi, medium: ""}}`, "replicas: 5"},
 		{"a long name", "EtcdCluster", strings.Repeat("x", 57), `{version: 3.6.11, replicas: 3}`, "replicas: 5"},
 		{"an old etcd", "EtcdCluster", "old", `{version: 3.4.30, replicas: 3}`, "replicas: 5"},
+		{"an open load balancer", "EtcdCluster", "open", `{version: 3.6.11, replicas: 3, clientService: {type: LoadBalancer}}`, "replicas: 5"},
 		{"a member", "EtcdMember", "demo-5r2pq",
 			`{clusterName: demo, version: 3.4.30, clusterToken: t, bootstrap: true, initialCluster: "a=b", replicas: 1, storage: {size: 1Gi}}`,
 			`{peerURL: "http://demo-5r2pq.demo.ns.svc:2380", dataDirectory: ".", headlessService: demo}`},

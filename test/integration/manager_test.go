@@ -63,7 +63,7 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 		Settings: operator.Settings{
 			OperatorImage: "localhost/etcd-operator:dev", EtcdImageRepository: "localhost/etcd", Workers: 2, ProtectDefinitions: true,
 		},
-		NetworkPolicyOperator: operatorNamespace + ":app=operator",
+		PodSelector: operatorNamespace + ":app=operator",
 	})
 	g.Eventually(httpStatus(t, "http://"+probes+"/readyz", "")).Should(Equal(http.StatusOK))
 	g.Eventually(httpStatus(t, "http://"+probes+"/healthz", "")).Should(Equal(http.StatusOK))
@@ -93,7 +93,7 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 	checkArchiver(t, g)
 	t.Run("the CustomResourceDefinitions stay while there are clusters", checkDefinitionProtection)
 	t.Run("unreadable objects are reported", func(t *testing.T) { checkUnreadable(t, withUnreadable) })
-	t.Run("a missing permission for NetworkPolicies is reported", checkMissingPolicyPermission)
+	t.Run("a new cluster gets the default NetworkPolicy", checkDefaultPolicy)
 	t.Run("a foreign Service is not taken over", checkForeignService)
 	t.Run("a cluster of version 0.5 is taken over", func(t *testing.T) { checkTakeOver(t, inherited) })
 
@@ -108,7 +108,7 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 	checkWayBack(t, stop)
 	g.Expect(leaseHolder(t, "etcd-operator.cozystack.io")).To(BeEmpty(), "a leader should release the Lease when it stops")
 	for line := range strings.Lines(operatorLog.String()) {
-		if strings.Contains(line, "forbidden") && !strings.Contains(line, "networkpolicies") {
+		if strings.Contains(line, "forbidden") {
 			t.Errorf("a permission is missing: %s", line)
 		}
 	}

@@ -40,6 +40,7 @@ etcd-operator.cozystack.io/etcdsnapshotschedules: get list watch patch
 events.k8s.io/events: create patch
 events: list
 limitranges: list
+networking.k8s.io/networkpolicies: list watch create update delete
 nodes: get list watch
 persistentvolumeclaims: get list watch create patch delete
 persistentvolumes: get

@@ -80,6 +80,7 @@ func (w *world) addControllers(mgr ctrl.Manager, o *operatorProcess) error {
 	settings.OperatorImage = "operator"
 	settings.ConsistencyInterval = comparisonPeriod
 	settings.OperatorPods = &v1alpha2.NetworkPeer{Namespace: "system"} // policies are written, but nothing enforces them
+	settings.AllowNetworkPolicies = true
 	deps := operator.Process{Manager: mgr, SecretNames: mgr.GetCache(), Metrics: metrics.New(prometheus.NewRegistry())}.Dependencies()
 	o.connections = deps.Dialer.(io.Closer)
 	deps.Dialer = dialer{o.interference, deps.Dialer, w.observer}

@@ -90,6 +90,7 @@ func newRandomHistory(t *testing.T, seed int, set features.Set) *randomHistory {
 	r.decided = map[string]bool{}
 	r.etcd.HideLogins()
 	r.comparesData = true
+	r.enableDefaultPolicy()
 	r.waitsForRequeue = true
 	r.afterStep = r.noteStep
 	r.eachTurn = r.afterTurn

@@ -35,8 +35,10 @@ func (w *world) startOperator() {
 	settings.EtcdImageRepository = "etcd"
 	settings.AllowCustomization = true
 	settings.OperatorPods = &v1alpha2.NetworkPeer{Namespace: "operator"}
+	settings.AllowNetworkPolicies = true
 	w.operator = operator.New(settings, w.surroundings())
 	w.operator.Certificate.Grace = grace
+	w.operator.Cluster.DefaultNetworkPolicy = w.runsNetwork
 	w.operator.Cluster.Metrics = ruleMeter{meter, w}
 	w.workers = map[workerKey]*worker{}
 	w.controllers = map[string]reconcile.Reconciler{}

@@ -12,6 +12,7 @@ type specChange struct {
 const (
 	builtInTLS = `tls: {client: {auto: {}}, peer: {auto: {}}}`
 	issuedTLS  = `tls: {client: {certManager: {serverIssuerRef: {name: ca}}}, peer: {certManager: {issuerRef: {name: ca}}}}`
+	exposed    = `exposeWithoutAuthentication: true`
 	rootAuth   = `tls: {client: {auto: {}}}, auth: {enabled: true, rootCredentialsSecretRef: {name: root}}`
 
 	networkPeers = `[{namespace: shop, podLabels: {app: cart}}, {namespaceLabels: {team: shop}}, {cidr: 192.0.2.0/24}]`
@@ -48,6 +49,7 @@ var specChanges = []specChange{
 		`memberReplacement: {mode: Manual, nodeLossGracePeriodSeconds: 600, maxPerHour: 5}`,
 		`memberReplacement: {spare: true, spareGracePeriodSeconds: 40}`,
 		`networkPolicy: {}`,
+		exposed,
 		builtInTLS,
 		issuedTLS,
 		rootAuth,
@@ -70,7 +72,7 @@ var specChanges = []specChange{
 		`grpcKeepAliveMinTime: 6s, grpcKeepAliveInterval: 1h, grpcKeepAliveTimeout: 30s, compactHashCheckTime: 2m, corruptCheckTime: 4h`,
 		`authTokenTTLSeconds: 600, bcryptCost: 8, tlsMinVersion: TLS1.2, cipherSuites: [TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256]`,
 	}},
-	{at: "clientService", patches: []string{
+	{base: exposed, at: "clientService", patches: []string{
 		`type: NodePort, nodePort: 32379`,
 		`type: LoadBalancer, port: 443, loadBalancerSourceRanges: [192.0.2.0/24]`,
 		`annotations: {example.com/team: shop}`,
@@ -112,7 +114,7 @@ var specChanges = []specChange{
 		differs: `^Pod .*/(resized-)?template=`,
 	},
 	{ // A real API server clears the class together with the type. The fake one does not.
-		patches: []string{`clientService: {type: LoadBalancer, loadBalancerClass: example.com/lb}`}, oneWay: true,
+		base: exposed, patches: []string{`clientService: {type: LoadBalancer, loadBalancerClass: example.com/lb}`}, oneWay: true,
 	},
 	{ // The operator removes only root's password from its Secret.
 		base: rootAuth, patches: []string{`auth: {enabled: false}`},

@@ -112,6 +112,7 @@ func createdWith(t *testing.T, spec v1alpha2.EtcdClusterSpec) *mixed {
 	x := newMixed(t, 1, networkDisks)
 	x.waitsForRequeue = true
 	x.allowTLS()
+	x.enableDefaultPolicy()
 	x.eachTurn = func() {
 		x.runIfDue("network", demo)
 		x.user.issueCertificates()

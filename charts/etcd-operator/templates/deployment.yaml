@@ -130,14 +130,12 @@ spec:
             - name: PROTECT_DEFINITIONS
               value: "true"
             {{- end }}
-            {{- if .Values.networkPolicy.forClusters }}
             {{- $labels := list }}
             {{- range $key, $value := include "etcd-operator.selector" . | fromYaml }}
             {{- $labels = printf "%s=%v" $key $value | append $labels }}
             {{- end }}
-            - name: NETWORK_POLICY_OPERATOR
+            - name: {{ if .Values.networkPolicy.forClusters }}NETWORK_POLICY_OPERATOR{{ else }}OPERATOR_PODS{{ end }}
               value: {{ printf "%s:%s" .Release.Namespace (join "," $labels) | quote }}
-            {{- end }}
             {{- if .Values.leaderElection }}
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

@@ -1,11 +1,6 @@
 {{- include "etcd-operator.values" . }}
 {{- $name := printf "%s-manager" (include "etcd-operator.name" .) }}
-{{- $rules := list }}
-{{- range (.Files.Get "generated/manager-rules.yaml" | fromYaml).rules }}
-{{- if or $.Values.networkPolicy.forClusters (not (has "networkpolicies" .resources)) }}
-{{- $rules = append $rules . }}
-{{- end }}
-{{- end }}
+{{- $rules := (.Files.Get "generated/manager-rules.yaml" | fromYaml).rules }}
 {{- if not .Values.watchNamespaces }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -56,6 +56,7 @@ type Reconciler struct {
 	PlatformUserIDs               bool            // Pods get no user and group IDs, so that the platform assigns them
 	Proxy                         []corev1.EnvVar // proxy variables for access to object stores
 	ShutdownDelay                 time.Duration   // of the first member of a recovery
+	DefaultNetworkPolicy          bool            // the operator can write the default NetworkPolicy of new clusters
 
 	Replacements *slot.Limiter // limits how many clusters replace a member at once
 	Rollouts     *slot.Limiter // limits how many clusters roll out settings at once

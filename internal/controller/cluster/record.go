@@ -59,6 +59,7 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 		}
 		st.LastOrdinal = s.LastOrdinal
 		st.WantedVersion = s.Cluster.Spec.Version
+		r.recordDefaultPolicy(s, st)
 		setToken(s, st)
 		st.FirstData = chosen
 		st.FirstDataChosen = chosen != nil ||

@@ -1,3 +1,3 @@
-// Package network reconciles the NetworkPolicies of a cluster with spec.networkPolicy, and reports them in the condition
-// NetworkPolicyReady.
+// Package network reconciles the NetworkPolicies of a cluster: those of spec.networkPolicy, or the default one. It reports them in the
+// condition NetworkPolicyReady.
 package network

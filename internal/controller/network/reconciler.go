@@ -28,18 +28,21 @@ type Reconciler struct {
 	APIReader client.Reader
 	Recorder  events.EventRecorder
 	Now       func() time.Time
-	// Operator selects the operator's own Pods. It is nil unless the administrator allows NetworkPolicies.
+	// Operator selects the operator's own Pods. If it is nil, no policy is written.
 	Operator *v1alpha2.NetworkPeer
+	// AllowSpec is true if the administrator allows spec.networkPolicy. The default policy does not need that.
+	AllowSpec bool
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters/status,verbs=get;patch
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters/finalizers,verbs=update
+// +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdmembers,verbs=get;list;watch
 // +kubebuilder:rbac:groups="",resources=pods,verbs=get;list;watch
 // +kubebuilder:rbac:groups=networking.k8s.io,resources=networkpolicies,verbs=list;watch;create;update;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
-// Reconcile takes one step, or publishes the condition. Without spec.networkPolicy and the condition, it makes no API request.
+// Reconcile takes one step, or publishes the condition. For a cluster without policies, it makes no API request.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var c *v1alpha2.EtcdCluster
 	for _, from := range []client.Reader{r.Client, r.APIReader} {
@@ -66,7 +69,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 }
 
 func needsReconcile(c *v1alpha2.EtcdCluster) bool {
-	return c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || isRecorded(c))
+	return c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || resource.NeedsIsolation(c) || isRecorded(c))
 }
 
 // isRecorded reports whether policies may exist. The condition is set before the first is created, and removed after the last is deleted.
@@ -76,12 +79,13 @@ func isRecorded(c *v1alpha2.EtcdCluster) bool {
 
 func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decision, error) {
 	switch {
-	case r.Operator == nil && c.Spec.NetworkPolicy == nil:
-		return decision{}, nil
-	case r.Operator == nil:
+	case r.Operator == nil && c.Spec.NetworkPolicy != nil:
+		return stall(v1alpha2.ReasonPoliciesNotAllowed, notAllowed), nil
+	case r.Operator == nil && resource.NeedsIsolation(c):
 		return stall(v1alpha2.ReasonPoliciesNotAllowed,
-			"NetworkPolicy management is disabled in the operator, and existing policies stay in force: "+
-				"an administrator has to set networkPolicy.forClusters in the operator's chart"), nil
+			"%s, but the operator cannot maintain the default NetworkPolicy: an administrator has to set --operator-pods", anonymous), nil
+	case r.Operator == nil:
+		return decision{}, nil
 	case !isRecorded(c):
 		return decision{Condition: progress.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
 	}
@@ -90,10 +94,13 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 		return decision{}, fmt.Errorf("list NetworkPolicies: %w", err)
 	}
 	var pods corev1.PodList
-	if err := r.Client.List(ctx, &pods, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
-		return decision{}, fmt.Errorf("list Pods: %w", err)
+	var members v1alpha2.EtcdMemberList
+	for _, list := range []client.ObjectList{&pods, &members} {
+		if err := r.Client.List(ctx, list, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
+			return decision{}, fmt.Errorf("list the members and their Pods: %w", err)
+		}
 	}
-	s := state{cluster: c, pods: pods.Items, have: policies.Items, want: resource.NetworkPolicies(c, *r.Operator)}
+	s := state{cluster: c, members: members.Items, pods: pods.Items, have: policies.Items, operator: *r.Operator, allowsSpec: r.AllowSpec}
 	d := s.decide()
 	if d.writes() && resource.IsDisabled(c) {
 		d = stall(v1alpha2.ReasonPoliciesPending,
@@ -142,8 +149,9 @@ func (r *Reconciler) publish(ctx context.Context, c *v1alpha2.EtcdCluster, s pro
 			r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, s.Reason, "Isolate", "%s", s.Message)
 		}
 	}
-	if s.Status != progress.Ready {
-		result.RequeueAfter = progress.IdleDelay // no watch reports foreign policies or new permissions
+	awaitsMembers := s.Reason != "" && c.Spec.NetworkPolicy == nil && !resource.NeedsIsolation(c)
+	if s.Status != progress.Ready || awaitsMembers {
+		result.RequeueAfter = progress.IdleDelay // no watch reports new permissions or Pods
 	}
 	return result, nil
 }

@@ -41,6 +41,7 @@ func newWorld(t *testing.T, objects ...client.Object) *world {
 	})
 	w.Reconciler = &Reconciler{
 		Client: counted, APIReader: w.kube, Recorder: &events.FakeRecorder{}, Now: time.Now, Operator: &v1alpha2.NetworkPeer{Namespace: "system"},
+		AllowSpec: true,
 	}
 	return w
 }
@@ -48,6 +49,7 @@ func newWorld(t *testing.T, objects ...client.Object) *world {
 func foreign(name string, pods map[string]string) *networkingv1.NetworkPolicy {
 	p := &networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: name}}
 	p.Spec.PodSelector.MatchLabels = pods
+	p.Spec.PolicyTypes = []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}
 	return p
 }
 
@@ -142,11 +144,13 @@ func TestPolicyFromABackupIsAdoptedAndCorrected(t *testing.T) {
 }
 
 func TestNoPolicyIsWrittenUnlessTheAdministratorAllowsIt(t *testing.T) {
-	w := newWorld(t)
-	w.Operator = nil
-	w.expect(v1alpha2.ReasonPoliciesNotAllowed, "")
-	w.turnOff()
-	w.expect("", "")
+	for _, forbid := range []func(*world){func(w *world) { w.Operator = nil }, func(w *world) { w.AllowSpec = false }} {
+		w := newWorld(t)
+		forbid(w)
+		w.expect(v1alpha2.ReasonPoliciesNotAllowed, "")
+		w.turnOff()
+		w.expect("", "")
+	}
 }
 
 func TestNoPolicyIsWrittenWhileTheOperatorIsDisabled(t *testing.T) {

@@ -1,10 +1,14 @@
 package network
 
 import (
+	"context"
+
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -12,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// Builder watches EtcdClusters, and their policies unless that informer is nil. The controller does not wait for a legacy adoption,
+// Builder watches EtcdClusters, and all policies unless that informer is nil. The controller does not wait for a legacy adoption,
 // because the operator may need the policies to reach the members.
 func (r *Reconciler) Builder(mgr ctrl.Manager, workers int, policies cache.Informer) *ctrl.Builder {
 	b := ctrl.NewControllerManagedBy(mgr).
@@ -20,8 +24,24 @@ func (r *Reconciler) Builder(mgr ctrl.Manager, workers int, policies cache.Infor
 		For(&v1alpha2.EtcdCluster{}).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 	if policies != nil {
-		toCluster := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))
-		b = b.WatchesRawSource(&source.Informer{Informer: policies, Handler: toCluster})
+		b = b.WatchesRawSource(&source.Informer{Informer: policies, Handler: handler.EnqueueRequestsFromMapFunc(r.clustersBeside)})
 	}
 	return b
+}
+
+// clustersBeside returns the cluster of a policy, or for a foreign policy, all clusters in its namespace that it may affect.
+func (r *Reconciler) clustersBeside(ctx context.Context, policy client.Object) (requests []reconcile.Request) {
+	if owned := watch.ByCluster(ctx, policy); owned != nil {
+		return owned
+	}
+	var clusters v1alpha2.EtcdClusterList
+	if r.Client.List(ctx, &clusters, client.InNamespace(policy.GetNamespace()), client.UnsafeDisableDeepCopy) != nil {
+		return nil // the cache enqueues every cluster once it is ready
+	}
+	for i := range clusters.Items {
+		if c := &clusters.Items[i]; needsReconcile(c) {
+			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(c)})
+		}
+	}
+	return requests
 }

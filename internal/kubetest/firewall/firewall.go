@@ -10,6 +10,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
 )
 
 // Network is a set of policies, and of Pods with addresses.
@@ -23,6 +24,7 @@ type Opening struct {
 	Peers    netip.Prefix
 	Protocol corev1.Protocol // empty for all
 	Port     int32           // 0 for all
+	EndPort  int32           // the last port of the range
 }
 
 var everybody = netip.MustParsePrefix("0.0.0.0/0")
@@ -56,7 +58,7 @@ func (n Network) Allows(from, to *corev1.Pod, port int32) bool {
 	admits := func(peer *corev1.Pod) func(Opening) bool {
 		return func(o Opening) bool {
 			return o.Peers.Contains(netip.MustParseAddr(peer.Status.PodIP)) && (o.Protocol == "" || o.Protocol == corev1.ProtocolTCP) &&
-				(o.Port == 0 || o.Port == port)
+				(o.Port == 0 || (o.Port <= port && port <= o.EndPort))
 		}
 	}
 	return slices.ContainsFunc(n.Openings(from, networkingv1.PolicyTypeEgress), admits(to)) &&
@@ -72,6 +74,7 @@ func combine(addresses []netip.Prefix, ports []networkingv1.NetworkPolicyPort) (
 			o := Opening{Peers: peers, Protocol: *port.Protocol}
 			if port.Port != nil {
 				o.Port = port.Port.IntVal
+				o.EndPort = ptr.Deref(port.EndPort, o.Port)
 			}
 			all = append(all, o)
 		}

@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -44,7 +45,8 @@ func (o *Options) resolve(mgr ctrl.Manager) (operator.Settings, error) {
 		return s, err
 	}
 	s.PlatformChoosesIDs = platformIDs == "true"
-	s.OperatorPods, err = operatorPeer(o.NetworkPolicyOperator)
+	s.AllowNetworkPolicies = o.NetworkPolicyOperator != ""
+	s.OperatorPods, err = operatorPeer(cmp.Or(o.NetworkPolicyOperator, o.PodSelector))
 	return s, err
 }
 

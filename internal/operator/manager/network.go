@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// operatorPeer parses Options.NetworkPolicyOperator. It returns nil for an empty string.
+// operatorPeer parses Options.PodSelector or NetworkPolicyOperator. It returns nil for an empty string.
 func operatorPeer(text string) (*v1alpha2.NetworkPeer, error) {
 	if text == "" {
 		return nil, nil
@@ -23,21 +23,17 @@ func operatorPeer(text string) (*v1alpha2.NetworkPeer, error) {
 	namespace, selector, _ := strings.Cut(text, ":")
 	pods, err := labels.ConvertSelectorToLabelsMap(selector)
 	if err != nil || len(pods) == 0 || len(validation.IsDNS1123Label(namespace)) > 0 {
-		return nil, fmt.Errorf("--network-policy-operator must have the form NAMESPACE:LABEL=VALUE,LABEL=VALUE, not %q", text)
+		return nil, fmt.Errorf("--operator-pods and --network-policy-operator must have the form NAMESPACE:LABEL=VALUE,LABEL=VALUE, not %q", text)
 	}
 	return &v1alpha2.NetworkPeer{Namespace: namespace, PodLabels: pods}, nil
 }
 
 // watchNetworkPolicies uses a separate cache and does not wait for it to sync, so that the operator also starts without RBAC
-// permissions for NetworkPolicies.
+// permissions for NetworkPolicies. It includes foreign policies, which may replace a cluster's default one.
 func watchNetworkPolicies(ctx context.Context, mgr ctrl.Manager, namespaces []string) (cache.Informer, error) {
-	ofClusters, err := labelSelector(v1alpha2.LabelCluster)
-	if err != nil {
-		return nil, err
-	}
 	policies, err := cache.New(mgr.GetConfig(), cache.Options{
 		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), DefaultNamespaces: namespaceConfigs(namespaces),
-		DefaultLabelSelector: ofClusters, DefaultTransform: cache.TransformStripManagedFields(),
+		DefaultTransform: cache.TransformStripManagedFields(),
 	})
 	if err != nil {
 		return nil, err

@@ -51,8 +51,9 @@ type Options struct {
 	// PlatformUserIDs says whether the platform chooses the user and group IDs of Pods: true, false, or auto, which means
 	// on OpenShift.
 	PlatformUserIDs string
-	// NetworkPolicyOperator selects the operator's Pods in the NetworkPolicies of clusters; empty forbids such policies.
-	NetworkPolicyOperator string
+	// PodSelector selects the operator's Pods in the NetworkPolicies of clusters. NetworkPolicyOperator does the same, and also allows
+	// spec.networkPolicy.
+	PodSelector, NetworkPolicyOperator string
 	// Shard selects the clusters of this installation.
 	Shard Shard
 	// Log configures logging.
@@ -95,9 +96,11 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 		"interval between data consistency checks of a cluster; 24 times as long for databases above 64 MiB; "+
 			"0 disables periodic checks")
 
-	fs.StringVar(&o.NetworkPolicyOperator, "network-policy-operator", getenv("NETWORK_POLICY_OPERATOR"),
+	fs.StringVar(&o.PodSelector, "operator-pods", getenv("OPERATOR_PODS"),
 		"the operator's Pods as NAMESPACE:LABEL=VALUE,..., which the NetworkPolicies of clusters admit; "+
-			"if empty, spec.networkPolicy has no effect (NETWORK_POLICY_OPERATOR)")
+			"if empty, new clusters get no default policy (OPERATOR_PODS)")
+	fs.StringVar(&o.NetworkPolicyOperator, "network-policy-operator", getenv("NETWORK_POLICY_OPERATOR"),
+		"as --operator-pods, and also allows spec.networkPolicy (NETWORK_POLICY_OPERATOR)")
 
 	protect := slices.Contains([]string{"true", "1", "yes", "on"}, strings.ToLower(getenv("PROTECT_DEFINITIONS")))
 	fs.BoolVar(&o.ProtectDefinitions, "protect-definitions", protect,
@@ -157,7 +160,7 @@ func (o *Options) Validate() error {
 	o.EtcdImages = images
 	errs = append(errs, validateShutdownDelay(o.ShutdownDelay))
 	_, errJoin := joinRules(o.JoinAllow)
-	_, errPeer := operatorPeer(o.NetworkPolicyOperator)
+	_, errPeer := operatorPeer(cmp.Or(o.NetworkPolicyOperator, o.PodSelector))
 	return errors.Join(append(errs, errJoin, errPeer, o.Shard.validate(o.LeaderElect), validateLimits(o.Limits))...)
 }
 

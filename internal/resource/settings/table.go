@@ -64,6 +64,7 @@ var clusterSettings = []Setting{
 	{"progressDeadlineSeconds", Live, ""},
 
 	{"networkPolicy", Live, "Clients that it does not list lose their access: [network policies](../operations/network.md)."},
+	{"exposeWithoutAuthentication", Live, "Removes the [default NetworkPolicy](../operations/network.md#the-default-policy)."},
 	{"clientService", Live, "Certificates for new hosts are issued without a restart: " +
 		"[clients outside Kubernetes](../operations/applications.md#clients-outside-kubernetes)."},
 	{"headlessService", Never, "The members know each other by names in this Service."},

@@ -79,7 +79,7 @@ func policyTable(n firewall.Network, namespace string) string {
 					rule += " meta l4proto " + map[corev1.Protocol]string{corev1.ProtocolTCP: "6", corev1.ProtocolUDP: "17"}[o.Protocol]
 				}
 				if o.Port != 0 {
-					rule += fmt.Sprintf(" th dport %d", o.Port)
+					rule += fmt.Sprintf(" th dport >= %d th dport <= %d", o.Port, o.EndPort)
 				}
 				rules = append(rules, rule+" accept")
 			}

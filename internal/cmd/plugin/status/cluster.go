@@ -92,7 +92,7 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		Source: FromStatus, StatusAgeSeconds: statusAgeSeconds(c, now),
 		MembersDesired: remote.DesiredMembers(c), MembersReady: int(st.ReadyMembers),
 		Version: cmp.Or(st.Version, resource.WantedVersion(c)), ClusterID: st.ClusterID, Leader: st.Leader,
-		Endpoint: resource.ServiceURL(c, secured),
+		Endpoint: resource.ServiceURL(c, secured), Access: accessOf(c),
 		Operator: PublishedSummary(c),
 		Recovery: observe.SummarizeRequest(c), Standby: st.Standby,
 		SplitBrain: resource.MessageWith(c, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns),

@@ -19,6 +19,9 @@ func (s Cluster) Text(p ui.Page) string {
 	out.WriteString(headlineText(s, p) + "\n")
 	out.WriteString(p.Field("Version", versionsText(s), ui.Plain))
 	out.WriteString(p.Field("Endpoint", s.Endpoint, ui.Plain))
+	if s.Access != "" {
+		out.WriteString(p.Field("Access", s.Access, ui.Plain))
+	}
 	out.WriteString(p.Field("Database", databaseText(s), ui.Plain))
 	switch last := s.LastSnapshot; {
 	case last != nil:

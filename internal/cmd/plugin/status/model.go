@@ -58,6 +58,8 @@ type Cluster struct {
 	ClusterID string `json:"clusterID,omitempty"`
 	// Endpoint is the URL for clients in the Kubernetes cluster.
 	Endpoint string `json:"endpoint"`
+	// Access says whom the default NetworkPolicy admits, or why the policies differ from the spec.
+	Access string `json:"access,omitempty"`
 	// Leader is the name of the leader.
 	Leader string `json:"leader,omitempty"`
 	// Revision is the newest revision of the data that a member has reported.

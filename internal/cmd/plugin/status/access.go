@@ -1,0 +1,17 @@
+package status
+
+import (
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// accessOf returns what the operator reports about the default NetworkPolicy. The policies of spec.networkPolicy need no explanation
+// while they are current.
+func accessOf(c *v1alpha2.EtcdCluster) string {
+	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady)
+	if ready == nil || (c.Spec.NetworkPolicy != nil && ready.Reason == v1alpha2.ReasonPoliciesCurrent) {
+		return ""
+	}
+	return ready.Message
+}

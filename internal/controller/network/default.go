@@ -1,0 +1,100 @@
+package network
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// decideDefault decides for a cluster without the policies of spec.networkPolicy. Policies add up, so the default one would open what a
+// foreign policy denies. It is never created beside one, and stays only beside those that rely on it.
+func (s *state) decideDefault() decision {
+	existing := s.ownDefault()
+	isStillOpen := existing != nil && !s.cluster.Spec.ExposeWithoutAuthentication && s.servesAnonymousClients()
+	if !resource.NeedsIsolation(s.cluster) && !isStillOpen {
+		return s.decideRemoval(s.own())
+	}
+	former := s.decideRemoval(slices.DeleteFunc(s.own(), s.isDefault))
+	others := s.foreignForClients()
+	standsAlone := func(p *networkingv1.NetworkPolicy) bool { return !resource.OnlyAddsClients(p, s.cluster) }
+	switch {
+	case former.Reason != "":
+		return former
+	case existing == nil && others != nil:
+		return current(fmt.Sprintf("%s, and other NetworkPolicies (%s) decide who may connect. The operator adds none, and %s",
+			anonymous, progress.JoinNames(names(others)), unverified))
+	case slices.ContainsFunc(others, standsAlone):
+		return decision{remove: existing}
+	}
+	if d, differs := s.apply(resource.DefaultPolicy(s.cluster, s.operator)); differs {
+		return d
+	}
+	if former.writes() {
+		return former
+	}
+	return current(s.describeDefault(others))
+}
+
+const (
+	anonymous  = "clients need neither a certificate nor a password"
+	unverified = "cannot tell whether the network enforces policies"
+)
+
+func (s *state) describeDefault(others []*networkingv1.NetworkPolicy) string {
+	c := s.cluster
+	admitted := fmt.Sprintf("%s, so NetworkPolicy %s admits only Pods of namespace %s, and the operator",
+		anonymous, resource.DefaultPolicyName(c.Name), c.Namespace)
+	if others != nil {
+		admitted += fmt.Sprintf(". Other policies (%s) admit more", progress.JoinNames(names(others)))
+	}
+	advice := "To admit others, require certificates with spec.tls.client"
+	if s.allowsSpec {
+		advice += ", list them in spec.networkPolicy.clients"
+	}
+	advice += ", or admit everyone with spec.exposeWithoutAuthentication"
+	if !resource.AllowsAnonymousClients(c) {
+		advice = "It stays until all members require the certificates or passwords of the spec"
+	}
+	return fmt.Sprintf("%s. %s. The operator %s", admitted, advice, unverified)
+}
+
+// servesAnonymousClients reports whether a member still accepts such clients, or would after a restart.
+func (s *state) servesAnonymousClients() bool {
+	if resource.RootLoginOf(s.cluster) != "" && s.cluster.Status.AuthEnabled {
+		return false
+	}
+	startsOpen := func(m v1alpha2.EtcdMember) bool {
+		return m.Spec.TLS == nil || !m.Spec.TLS.ClientMTLS || m.Spec.TLS.ClientPlaintext
+	}
+	runsOpen := func(pod corev1.Pod) bool {
+		return resource.AcceptsPlainClients(&pod) || resource.AsksForNoClientCertificate(&pod)
+	}
+	return resource.StageOf(s.cluster, resource.ClientPlane) != v1alpha2.TLSMutual ||
+		slices.ContainsFunc(s.members, startsOpen) || slices.ContainsFunc(s.pods, runsOpen)
+}
+
+func (s *state) isDefault(p *networkingv1.NetworkPolicy) bool {
+	return p.Name == resource.DefaultPolicyName(s.cluster.Name)
+}
+
+// ownDefault returns the default policy, or nil.
+func (s *state) ownDefault() *networkingv1.NetworkPolicy {
+	ours := s.own()
+	if i := slices.IndexFunc(ours, s.isDefault); i >= 0 {
+		return ours[i]
+	}
+	return nil
+}
+
+// foreignForClients returns the policies of others that apply to connections to the members.
+func (s *state) foreignForClients() []*networkingv1.NetworkPolicy {
+	return s.filter(func(p *networkingv1.NetworkPolicy) bool {
+		return !s.isOurs(p) && resource.LimitsClients(p, s.cluster, s.pods)
+	})
+}

@@ -1,0 +1,106 @@
+package simulation
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	networkingv1 "k8s.io/api/networking/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+)
+
+// enableDefaultPolicy is for tests that run the controller "network".
+func (w *world) enableDefaultPolicy() {
+	w.runsNetwork = true
+	w.operator.Cluster.DefaultNetworkPolicy = true
+}
+
+func newWorldWithPolicies(t *testing.T, seed uint64) *world {
+	w := newWorld(t, seed)
+	w.enableDefaultPolicy()
+	w.eachTurn = func() { w.runIfDue("network", demo) }
+	return w
+}
+
+func (w *world) countPolicies() int {
+	var all networkingv1.NetworkPolicyList
+	w.must(w.store.List(w.t.Context(), &all))
+	return len(all.Items)
+}
+
+func (w *world) refusePolicies() {
+	w.validate = func(o client.Object) error {
+		if _, isPolicy := o.(*networkingv1.NetworkPolicy); isPolicy {
+			return apierrors.NewForbidden(networkingv1.Resource("networkpolicies"), o.GetName(), errors.New("exceeded quota"))
+		}
+		return nil
+	}
+}
+
+func (w *world) awaitsPolicy() bool {
+	ready := meta.FindStatusCondition(w.cluster().Status.Conditions, v1alpha2.ConditionReady)
+	return ready != nil && strings.Contains(ready.Message, "exceeded quota; to start without one, set spec.exposeWithoutAuthentication")
+}
+
+func TestNoMemberOfANewClusterStartsBeforeItsNetworkPolicy(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(4) {
+		w := newWorldWithPolicies(t, seed)
+		w.eachTurn = func() {
+			if len(stored[*v1alpha2.EtcdMember](w)) > 0 && w.countPolicies() == 0 {
+				t.Fatal("a member exists without a NetworkPolicy")
+			}
+			if w.rng.IntN(50) == 0 { // its queue is long
+				w.runIfDue("network", demo)
+			}
+		}
+		if seed%2 == 0 {
+			w.create(3, "")
+		} else {
+			w.restore(1)
+		}
+		if seed < 2 {
+			w.refusePolicies()
+			w.waitFor("the refusal is reported", w.awaitsPolicy)
+			w.validate = nil
+		}
+		w.waitFor("the cluster is ready", w.ready)
+	}
+}
+
+func TestAClusterWhosePolicyIsRefusedStartsOnceItIsExposed(t *testing.T) {
+	t.Parallel()
+	w := newWorldWithPolicies(t, 1)
+	w.refusePolicies()
+	w.create(3, "")
+	w.waitFor("the refusal is reported", w.awaitsPolicy)
+	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.ExposeWithoutAuthentication = true })
+	w.waitFor("the cluster is ready", w.ready)
+}
+
+func TestARecoveryDoesNotWaitForTheNetworkPolicy(t *testing.T) {
+	t.Parallel()
+	w := newWorldWithPolicies(t, 1)
+	runningRecorded(w)
+	w.refusePolicies()
+	w.must(w.store.DeleteAllOf(t.Context(), &networkingv1.NetworkPolicy{}, client.InNamespace(namespace)))
+	loseQuorumForGood(w)
+	w.waitFor("the cluster has recovered", func() bool { return isRecovered(w) })
+}
+
+func TestAClusterOfAnEarlierOperatorGetsNoNetworkPolicy(t *testing.T) {
+	t.Parallel()
+	w := newWorldWithPolicies(t, 1)
+	w.create(3, "")
+	c := w.cluster()
+	c.Status.ClusterToken = "of-an-earlier-operator"
+	w.must(w.store.Status().Update(t.Context(), c))
+	w.waitFor("the cluster is ready", w.ready)
+	if w.countPolicies() > 0 || w.cluster().Status.DefaultNetworkPolicy {
+		t.Error("the cluster has lost its clients in other namespaces")
+	}
+}
