@@ -9,6 +9,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -25,7 +26,7 @@ import (
 func NewScheme(more ...func(*runtime.Scheme) error) *runtime.Scheme {
 	scheme, kinds := runtime.NewScheme(), runtime.NewSchemeBuilder(more...)
 	kinds.Register(admissionv1.AddToScheme, appsv1.AddToScheme, batchv1.AddToScheme, coordinationv1.AddToScheme, corev1.AddToScheme,
-		policyv1.AddToScheme, storagev1.AddToScheme, v1alpha2.AddToScheme)
+		networkingv1.AddToScheme, policyv1.AddToScheme, storagev1.AddToScheme, v1alpha2.AddToScheme)
 	utilruntime.Must(kinds.AddToScheme(scheme))
 	return scheme
 }

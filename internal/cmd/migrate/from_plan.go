@@ -8,7 +8,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
@@ -26,12 +28,12 @@ func (f *copier) draftCluster(ctx context.Context, key types.NamespacedName) err
 	oldQuota := cmp.Or(f.api.quotaOf(ctx, f.source, f.status), resource.Quota(spec.Options, apiresource.Quantity{}))
 	f.setQuota(max(oldQuota, 2*f.status.DBSize))
 	if f.authentication {
-		f.enableClientTLS(f.source)
 		f.enableAuth(f.source)
 	}
 	if err := f.readFile(f.manifest); err != nil {
 		return err
 	}
+	f.completeTLS()
 	spec.Version = cmp.Or(f.version, spec.Version)
 	if f.specFromFile.Options == nil || f.specFromFile.Options.QuotaBackendBytes == nil { // --file may have smaller volumes
 		spec.Options.QuotaBackendBytes = new(min(f.quota(), spec.Storage.Size.Value()/2))
@@ -42,6 +44,41 @@ func (f *copier) draftCluster(ctx context.Context, key types.NamespacedName) err
 	}
 	f.checkCreation(ctx, f.api)
 	return nil
+}
+
+// completeTLS gives clients the TLS of the old etcd, unless --file has other settings for them. Members get mutual TLS by default.
+func (f *copier) completeTLS() {
+	spec := &f.cluster.Spec
+	given := ptr.Deref(spec.TLS, v1alpha2.EtcdClusterTLS{})
+	if given.Client == nil && (f.authentication || resource.IsSecure(f.source.Endpoint)) {
+		given.Client = f.enableClientTLS(f.source)
+		spec.TLS = &given
+	}
+}
+
+// compareAccess says how clients have to change. It refuses to drop client certificates unless --file asks for that.
+func (f *copier) compareAccess() {
+	c := f.cluster
+	clients := ptr.Deref(c.Spec.TLS, v1alpha2.EtcdClusterTLS{}).Client
+	isSecure := resource.IsSecure(f.source.Endpoint)
+	switch {
+	case clients == nil:
+	case !isSecure && !clients.AcceptPlaintext:
+		f.note("the new cluster rejects clients without TLS: to admit them, set tls.client.acceptPlaintext in --file")
+	case isSecure && clients.Auto != nil:
+		f.note("the new cluster has a new CA: clients must trust it")
+	}
+	hadCertificates := isSecure && f.source.HasCertificate()
+	_, mutual := resource.WantsTLS(c, resource.ClientPlane)
+	switch {
+	case hadCertificates && !mutual && clients.Auto == nil && !c.Spec.ExposeWithoutAuthentication:
+		f.refuse("the old etcd is used with a client certificate, and the new cluster would require none: in --file, set " +
+			"tls.client.operatorClientSecretRef or certManager.operatorClientIssuerRef, or accept that with exposeWithoutAuthentication")
+	case hadCertificates && mutual && clients.Auto != nil && clients.AdditionalCASecretRef == nil:
+		f.note("clients need certificates of the new CA: to accept their present ones, set tls.client.additionalCASecretRef in --file")
+	case resource.StartsIsolated(c):
+		f.note("%s in --file", resource.IsolationNotice(c))
+	}
 }
 
 // readSourcePod returns the settings of the old member, or nil if it has no Pod that the user may read.
@@ -69,16 +106,7 @@ func (f *copier) compareSettings(oldQuota int64) {
 		f.note("the quota shrinks from %d MiB to %d MiB", oldQuota>>20, f.quota()>>20)
 	}
 	f.notes = append(f.notes, spaceWarnings(f.quota(), &f.cluster.Spec)...)
-	switch secured, _ := resource.WantsTLS(f.cluster, resource.ClientPlane); {
-	case !resource.IsSecure(f.source.Endpoint):
-		if secured && !f.cluster.Spec.TLS.Client.AcceptPlaintext {
-			f.note("the new cluster rejects clients without TLS: to admit them, set tls.client.acceptPlaintext in --file")
-		}
-	case !secured:
-		f.note("the old etcd uses TLS, and the new cluster does not: to change that, set tls in --file")
-	case f.cluster.Spec.TLS.Client.Auto != nil:
-		f.note("the new cluster has a new CA: clients must trust it")
-	}
+	f.compareAccess()
 }
 
 func (f *copier) printPlan() error {

@@ -30,16 +30,17 @@ func restoreRecord(t *testing.T, st testEnv, flags string) (out string, isCreate
 
 func TestRisksOfARecordedSpecAreNamedInEachOutput(t *testing.T) {
 	for fields, want := range map[string]string{
-		"clientService: {type: LoadBalancer}":                "clientService.type is LoadBalancer",
-		"clientService: {type: NodePort}":                    "clientService.type is NodePort",
-		"tls: {peer: {auto: {}}}":                            "clients connect without TLS",
-		"tls: {client: {auto: {}, acceptPlaintext: true}}":   "clients need neither a password nor a certificate",
-		"tls: {client: {auto: {}}}":                          "members connect to each other without TLS",
-		"tls: {client: {additionalCASecretRef: {name: s3}}}": "the CAs in Secret s3",
-		"tls: {peer: {secretRef: {name: s3}}}":               "certificates come from: tls.peer.secretRef",
-		"auth: {enabled: false}":                             "authentication is off",
-		"auth: {enabled: true, users: [{name: eve}]}":        "these users get access: eve",
-		"{}": "no networkPolicy",
+		"clientService: {type: LoadBalancer}":                     "clientService.type is LoadBalancer",
+		"clientService: {type: NodePort}":                         "clientService.type is NodePort",
+		"tls: {peer: {auto: {}}}":                                 "clients connect without TLS",
+		"tls: {client: {auto: {}, acceptPlaintext: true}}":        "clients need neither a password nor a certificate",
+		"tls: {client: {auto: {}}}":                               "members connect to each other without TLS",
+		"tls: {client: {additionalCASecretRef: {name: s3}}}":      "the CAs in Secret s3",
+		"tls: {peer: {secretRef: {name: s3}}}":                    "certificates come from: tls.peer.secretRef",
+		"auth: {enabled: false}":                                  "authentication is off",
+		"auth: {enabled: true, users: [{name: eve}]}":             "these users get access: eve",
+		"{exposeWithoutAuthentication: true}":                     "no networkPolicy",
+		"{}":                                                      "admits only those in namespace default",
 		"networkPolicy: {clients: [{cidr: 0.0.0.0/0}]}":           "networkPolicy.clients admits",
 		"networkPolicy: {metrics: [{namespace: '*'}]}":            "networkPolicy.metrics admits",
 		"additionalMetadata: {annotations: {inject: sidecar}}":    "other controllers may act on: additionalMetadata",
@@ -62,7 +63,7 @@ func TestRisksOfARecordedSpecAreNamedInEachOutput(t *testing.T) {
 func TestAnArchiveWithoutASpecGetsWarningsToo(t *testing.T) {
 	out, _, err := restoreRecord(t, withRecord(t, "demo", nil), "--yes --version 3.7.3")
 	kubetest.Must(t, err)
-	contains(t, out, "clients connect without TLS")
+	contains(t, out, "its clients need certificates", "Warning: authentication is off")
 }
 
 func TestAClosedSpecAndACopiedOneGetNoWarning(t *testing.T) {

@@ -24,7 +24,6 @@ type File struct {
 	ClusterVersion string
 	Revision       int64
 	DatabaseBytes  int64 // without compression
-	AuthEnabled    bool  // false also if the snapshot is compressed
 }
 
 // Describe reads the whole snapshot once, checks it, and returns its metadata. A compressed snapshot is only decompressed
@@ -88,7 +87,6 @@ func (f *File) inspect(content io.Reader) error {
 	f.ClusterVersion = facts.ClusterVersion
 	f.Revision = facts.Revision
 	f.DatabaseBytes = f.SizeBytes
-	f.AuthEnabled = facts.AuthEnabled
 	return nil
 }
 

@@ -29,7 +29,6 @@ var ErrLocked = errors.New("the database is in use")
 type Facts struct {
 	Revision        int64 // latest revision
 	CompactRevision int64 // revision of the last compaction; 0 if there was none
-	AuthEnabled     bool
 	// HashKV is the hash at Revision, as etcd computes it. It is unknown while a compaction is in progress, because etcd hashes only the data
 	// that will remain.
 	HashKV      uint32
@@ -147,7 +146,6 @@ func readHeader(tx *bbolt.Tx) (Facts, error) {
 	}
 	compacted, toCompact := compactions(tx)
 	f.CompactRevision = compacted
-	f.AuthEnabled = hasAuth(tx)
 	last, _ := keys.Cursor().Last()
 	f.Revision = max(1, compacted, toCompact)
 	if last != nil {

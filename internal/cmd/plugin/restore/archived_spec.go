@@ -29,6 +29,7 @@ func (r *restoreOptions) useArchivedSpec(ctx context.Context) error {
 		r.note("the archive has no spec, so this one has only the version and size from its snapshot: add the other settings")
 		r.cluster.Spec.Version = r.versionFor(ctx, record.Artifact.EtcdVersion)
 		upload.SizeCluster(&r.cluster.Spec, record.Artifact.SizeBytes)
+		r.requireCertificates(unknownAccess)
 		return nil
 	}
 	if spec.Version == "" {

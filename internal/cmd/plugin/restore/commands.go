@@ -32,15 +32,15 @@ pvc://claim/file, or a file on this machine, as ./old.db. A file is sent to the 
 of the API server; it can come from "kubectl etcd snapshot save" or "etcdctl snapshot save".
 
 The new cluster gets the spec of the cluster that the snapshot was taken from, if that still exists, or of the one in
---like. An existing cluster that is waiting for its initial data, for example after a backup tool has recreated it, keeps
-its spec and bootstraps from the snapshot.
+--like. Without either, its clients need certificates. An existing cluster that is waiting for its initial data, for
+example after a backup tool has recreated it, keeps its spec and bootstraps from the snapshot.
 
 ` + volumesHelp + "\n\n" + archiveHelp + "\n\n" + inPlaceHelp,
 		Example: restoreExamples,
 		Annotations: cli.RequiresPermissions("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`, " +
 			"or `patch` on `etcdclusters` for a cluster that waits for initial data; " +
 			"for volumes also `patch` on `etcdclusters`, `list` on `etcdmembers` and core `persistentvolumeclaims`; " +
-			seLinuxPermissions + "; " +
+			seLinuxPermissions + "; to copy the access of a cluster without authentication `list` on `networkpolicies`; " +
 			"for a file also `list` on core `pods` and `create` on core `pods/portforward`; with `--in-place` `patch` on `etcdclusters`, " +
 			"`create` and `list` on `etcdsnapshots`, `list` on `etcdsnapshotschedules`, `etcdmembers` and core `persistentvolumeclaims`; " +
 			"for an archive the permissions of `archive`, and `create` on core `secrets` for missing passwords"),

@@ -119,6 +119,7 @@ func (r *recoverOptions) restoreOfCopy(original string) *restoreOptions {
 		cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}},
 		adjust: func(spec *v1alpha2.EtcdClusterSpec) { // the copy has no clients, and leaves nothing behind
 			spec.ClientService = nil
+			spec.ExposeWithoutAuthentication = false
 			spec.Storage.PersistentVolumeClaimRetentionPolicy = nil
 			spec.DeletionProtection = false
 		},

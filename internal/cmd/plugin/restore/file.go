@@ -56,9 +56,6 @@ func (r *restoreOptions) specForFile(ctx context.Context) error {
 	}
 	r.cluster.Spec.Version = r.versionFor(ctx, r.file.ClusterVersion)
 	upload.SizeCluster(&r.cluster.Spec, r.file.DatabaseBytes)
-	if r.file.AuthEnabled {
-		r.requireCertificates("the snapshot has authentication enabled")
-	}
 	return nil
 }
 

@@ -317,7 +317,8 @@ func (r *restoreOptions) copySpec(ctx context.Context) error {
 	r.takeSpec(model)
 	r.model = model.Name
 	r.note("the spec is copied from %s", key.Name)
-	r.noteSecrets(model)
+	r.limitToSource(ctx, model)
+	r.noteSecrets(r.cluster)
 	return nil
 }
 
@@ -327,6 +328,7 @@ func (r *restoreOptions) takeSpec(model *v1alpha2.EtcdCluster) {
 	r.cluster.Spec = *model.Spec.DeepCopy()
 	r.cluster.Spec.Storage = resource.StorageForRestore(model)
 	r.cluster.Spec.Version = resource.WantedVersion(model)
+	r.cluster.Spec.ExposeWithoutAuthentication = resource.ExposesWithoutAuthentication(model)
 	r.cluster.Spec.Recovery = nil
 	r.cluster.Spec.Join = nil
 	if n := r.cluster.Spec.Replicas; n != nil && *n == 0 {
@@ -360,14 +362,15 @@ func (r *restoreOptions) noteSecrets(model *v1alpha2.EtcdCluster) {
 	}
 }
 
-// minimalSpec derives a minimal spec from the data source.
+// minimalSpec derives a minimal spec from the data source. The source may have required certificates, so this spec does.
 func (r *restoreOptions) minimalSpec(ctx context.Context) error {
 	spec := &r.cluster.Spec
-	if r.file != nil {
-		return r.specForFile(ctx)
-	}
 	if r.volumes != nil {
 		return r.specForVolumes()
+	}
+	r.requireCertificates(unknownAccess)
+	if r.file != nil {
+		return r.specForFile(ctx)
 	}
 	if r.snapshot == nil || r.snapshot.Status.Artifact == nil {
 		if r.version == "" {

@@ -57,7 +57,7 @@ func (r *restoreOptions) warningsText(prefix string) string {
 		return ""
 	}
 	var all risks
-	all.addNetwork(&r.cluster.Spec)
+	all.addNetwork(r.cluster)
 	all.addAccess(r.cluster)
 	all.addTrust(cmp.Or(r.cluster.Spec.TLS, &v1alpha2.EtcdClusterTLS{}))
 	all.addPods(&r.cluster.Spec)
@@ -89,7 +89,8 @@ func (all *risks) addNames(risk string, fields []string) {
 	all.add(len(fields) > 0, "%s: %s", risk, strings.Join(fields, ", "))
 }
 
-func (all *risks) addNetwork(spec *v1alpha2.EtcdClusterSpec) {
+func (all *risks) addNetwork(c *v1alpha2.EtcdCluster) {
+	spec := &c.Spec
 	service := cmp.Or(spec.ClientService, &v1alpha2.ClientServiceSpec{})
 	all.add(cmp.Or(service.Type, corev1.ServiceTypeClusterIP) != corev1.ServiceTypeClusterIP,
 		"clientService.type is %s, so clients outside Kubernetes can connect", service.Type)
@@ -99,7 +100,8 @@ func (all *risks) addNetwork(spec *v1alpha2.EtcdClusterSpec) {
 	all.addFields("other controllers may act on", map[string]bool{
 		"additionalMetadata": spec.AdditionalMetadata != nil, "clientService.annotations": len(service.Annotations) > 0,
 	})
-	all.add(spec.NetworkPolicy == nil, "there is no networkPolicy, so Pods of all namespaces may be able to connect")
+	all.add(spec.NetworkPolicy == nil && !resource.StartsIsolated(c),
+		"there is no networkPolicy, so Pods of all namespaces may be able to connect")
 	policy := cmp.Or(spec.NetworkPolicy, &v1alpha2.NetworkPolicySpec{})
 	isOutside := func(p v1alpha2.NetworkPeer) bool { return p.Namespace+p.CIDR != "" || p.NamespaceLabels != nil }
 	all.add(slices.ContainsFunc(policy.Clients, isOutside), "networkPolicy.clients admits other namespaces or addresses")

@@ -11,7 +11,9 @@ import (
 
 // A new field of the spec needs a decision: can the author of a spec in a bucket use it to get at the data?
 func TestEveryFieldOfARecordedSpecIsReviewed(t *testing.T) {
-	withOwnWarnings := []string{"tls", "auth", "additionalMetadata", "options", "networkPolicy", "clientService", "headlessService"}
+	withOwnWarnings := []string{
+		"tls", "auth", "additionalMetadata", "options", "networkPolicy", "exposeWithoutAuthentication", "clientService", "headlessService",
+	}
 	neverRestored := []string{"bootstrap", "recovery", "join", "standby"}
 	harmless := []string{
 		"replicas", "storage.maxSize", "storage.replacedVolumeTTLSeconds", "storage.persistentVolumeClaimRetentionPolicy",
