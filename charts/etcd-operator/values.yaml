@@ -112,7 +112,7 @@ protection:
   # Protects clusters against accidental deletion: users cannot delete EtcdMembers and member PVCs, nor the
   # CRDs while clusters exist (ValidatingAdmissionPolicies). See docs/operations/protection.md.
   enabled: true
-  # Rejects new EtcdClusters without TLS for clients and between members.
+  # Rejects new EtcdClusters without TLS for clients and between members, or whose clients need neither a certificate nor a password.
   requireTLS: false
 
 metrics:

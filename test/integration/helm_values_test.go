@@ -32,7 +32,7 @@ func TestASourceOfCertificatesReplacesTheDefaultOfTheChart(t *testing.T) {
 		"client: {additionalCASecretRef: {name: old}}":         {client: true, peer: true},
 	} {
 		h := newHelm(t)
-		h.apply("", "spec: {tls: {"+tls+"}}")
+		h.apply("", "{rootPassword: secret, spec: {tls: {"+tls+"}}}")
 		spec := h.cluster("shop").Spec.TLS
 		if got := (auto{spec.Client.Auto != nil, spec.Peer.Auto != nil}); got != want {
 			t.Errorf("%s: auto is %+v, want %+v", tls, got, want)
@@ -40,6 +40,29 @@ func TestASourceOfCertificatesReplacesTheDefaultOfTheChart(t *testing.T) {
 	}
 	newHelm(t).apply("set it to null to turn TLS off", "spec: {tls: false}")
 	newHelm(t).apply("exactly one source", "spec: {tls: {client: {serverSecretRef: {name: own}, auto: {clientAuthentication: Required}}}}")
+}
+
+func TestValuesOfTheChartDropClientCertificatesOnlyOnRequest(t *testing.T) {
+	const refusal = "clients need neither a certificate nor a password"
+	for server, operator := range map[string]string{
+		"serverSecretRef: {name: own}":               "serverSecretRef: {name: own}, operatorClientSecretRef: {name: own}",
+		"certManager: {serverIssuerRef: {name: ca}}": "certManager: {serverIssuerRef: {name: ca}, operatorClientIssuerRef: {name: ca}}",
+	} {
+		h, open := newHelm(t), "tls: {client: {"+server+"}}"
+		h.apply(refusal, "spec: {"+open+"}")
+		h.apply("", "spec: {replicas: 1}")
+		h.apply(refusal, "spec: {"+open+"}")
+		h.apply("", "spec: {tls: {client: {"+operator+"}}}")
+		h.apply(refusal, "spec: {"+open+"}")
+		h.apply("", "spec: {exposeWithoutAuthentication: false, "+open+"}")
+		h.apply("", "spec: {"+open+"}") // as a release of an earlier chart
+	}
+}
+
+func TestPlaintextPeersReplaceTheDefaultOfTheChart(t *testing.T) {
+	h := newHelm(t)
+	h.apply("", "spec: {tls: {plaintextPeers: true}}")
+	NewWithT(t).Expect(h.cluster("shop").Spec.TLS.Peer).To(BeNil())
 }
 
 func TestTheExampleOfTheChartRequestsACertificateAndDefragments(t *testing.T) {

@@ -234,15 +234,7 @@ func TestAdministratorsCanRequireTLS(t *testing.T) {
 	create(t, old)
 	installRelease(t, "--name-template", "strict", "--namespace", ns, "--set", "crds.enabled=false", "--set", "watchNamespaces={"+ns+"}",
 		"--set", "protection.requireTLS=true")
-	const clientOnly, both = "{version: 3.6.16, tls: {client: {auto: {}}}}", "{version: 3.6.16, tls: {client: {auto: {}}, peer: {auto: {}}}}"
-	NewWithT(t).Eventually(func() error {
-		return kube.Create(t.Context(), object(t, "EtcdCluster", ns, "half", clientOnly), client.DryRunAll)
-	}, patience, 100*time.Millisecond).Should(MatchError(ContainSubstring("clusters must use TLS")))
-	secured := object(t, "EtcdCluster", ns, "secured", both)
-	create(t, secured)
-	if err := change(t, secured, "tls: {peer: null}"); err == nil || !strings.Contains(err.Error(), "clusters must use TLS") {
-		t.Errorf("TLS between members can be removed: %v", err)
-	}
+	checkRequiredTLS(t, ns)
 	if err := change(t, old, "replicas: 5"); err != nil {
 		t.Errorf("an existing cluster without TLS cannot be changed: %v", err)
 	}

@@ -75,3 +75,8 @@ kustomize.toolkit.fluxcd.io/prune: disabled
 {{- define "etcd-cluster.annotations" -}}
 {{- include "etcd-cluster.keep" . | fromYaml | merge (deepCopy (.Values.annotations | default dict)) | toYaml }}
 {{- end }}
+
+{{- /* Is not empty if these settings of spec.tls.client require client certificates. Only a stored auto names clientAuthentication. */}}
+{{- define "etcd-cluster.requiresCertificates" -}}
+{{- if or .operatorClientSecretRef (.certManager).operatorClientIssuerRef (eq (toString (.auto).clientAuthentication) "Required") }}true{{ end -}}
+{{- end }}

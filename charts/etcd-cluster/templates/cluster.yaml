@@ -27,8 +27,25 @@ check: its release may have other clusters, whose names are not known here. */}}
 {{- $_ := unset . "auto" }}
 {{- end }}
 {{- end }}
+{{- if and ($spec.tls).plaintextPeers (eq (toJson ($spec.tls).peer) `{"auto":{}}`) }}
+{{- $_ := unset $spec.tls "peer" }}
+{{- end }}
 {{- with include "etcd-cluster.auth" . | fromYaml }}
 {{- $_ := set $spec "auth" . }}
+{{- end }}
+{{- /* Unlike auto, another source does not require client certificates by itself. A release that has none already is upgraded. */}}
+{{- $client := ($spec.tls).client }}
+{{- if and (kindIs "map" $client) (or $client.certManager $client.serverSecretRef) (not $client.auto) (not ($spec.auth).enabled)
+  (not (include "etcd-cluster.requiresCertificates" $client)) (not (hasKey $spec "exposeWithoutAuthentication")) }}
+{{- $live := dict }}
+{{- if .Release.IsUpgrade }}
+{{- $live = (lookup "etcd-operator.cozystack.io/v1alpha2" "EtcdCluster" .Release.Namespace $name).spec }}
+{{- end }}
+{{- if or .Release.IsInstall (include "etcd-cluster.requiresCertificates" ((($live).tls).client | default dict)) }}
+{{- $advice := "set operatorClientSecretRef or certManager.operatorClientIssuerRef there to require certificates, or add users" }}
+{{- $consent := "To accept that, set spec.exposeWithoutAuthentication: false admits the namespace of a new cluster, and true everyone" }}
+{{- fail (printf "with this spec.tls.client, clients need neither a certificate nor a password: %s. %s" $advice $consent) }}
+{{- end }}
 {{- end }}
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster

@@ -1,7 +1,7 @@
 {{- include "etcd-operator.values" . }}
 {{- if .Values.protection.requireTLS }}
 {{- $name := printf "%s-require-tls" (include "etcd-operator.name" .) }}
-# Existing clusters without TLS can still be changed. TLS cannot be removed from a cluster that has it.
+# Existing clusters can still be changed, but cannot lose a protection that they have.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -16,14 +16,38 @@ spec:
         apiVersions: ["*"]
         resources: [etcdclusters]
         operations: [CREATE, UPDATE]
+  variables:
+    {{- range $name, $spec := dict "new" "object.spec" "old" "oldObject.spec" }}
+    - name: {{ $name }}Encrypts
+      expression: {{ $spec }}.?tls.?client.hasValue() && !{{ $spec }}.tls.client.?acceptPlaintext.orValue(false)
+    - name: {{ $name }}Authenticates
+      expression: >-
+        {{ $spec }}.?auth.?enabled.orValue(false) || {{ $spec }}.?tls.?client.?operatorClientSecretRef.hasValue() ||
+        {{ $spec }}.?tls.?client.?certManager.?operatorClientIssuerRef.hasValue() ||
+        {{ $spec }}.?tls.?client.?auto.?clientAuthentication.orValue("None") != "None"
+    {{- end }}
+    # Members that join a cluster or are taken over get no TLS by default. A takeover creates the cluster with reconciling disabled.
+    - name: inheritsMembers
+      expression: >-
+        has(object.spec.join) || object.metadata.?annotations[?"etcd-operator.cozystack.io/reconcile"].orValue("") == "disabled"
   validations:
-    - expression: >-
-        has(object.spec.tls) && has(object.spec.tls.client) && has(object.spec.tls.peer) ||
-        request.operation == "UPDATE" && !(has(oldObject.spec.tls) && has(oldObject.spec.tls.client) && has(oldObject.spec.tls.peer))
+    - expression: variables.newEncrypts || request.operation == "UPDATE" && !variables.oldEncrypts
       reason: Forbidden
       message: >-
-        clusters must use TLS for clients and between members: set spec.tls to {client: {auto: {}}, peer: {auto: {}}}, or use
-        certificates of your own
+        clusters must use TLS for clients: set spec.tls.client to {auto: {}}, or use certificates of your own, without acceptPlaintext
+    - expression: variables.newAuthenticates || request.operation == "UPDATE" && !variables.oldAuthenticates
+      reason: Forbidden
+      message: >-
+        clusters must use TLS with client certificates or with passwords: set spec.tls.client to {auto: {}}, add operatorClientSecretRef or
+        operatorClientIssuerRef to certificates of your own, or set spec.auth.enabled
+    - expression: >-
+        object.spec.?tls.?peer.hasValue() || (request.operation == "CREATE"
+        ? !object.spec.?tls.?plaintextPeers.orValue(false) && !variables.inheritsMembers
+        : !oldObject.spec.?tls.?peer.hasValue() &&
+        (!object.spec.?tls.?plaintextPeers.orValue(false) || oldObject.spec.?tls.?plaintextPeers.orValue(false)))
+      reason: Forbidden
+      message: >-
+        clusters must use TLS between members: set spec.tls.peer to {auto: {}}, or use certificates of your own, without plaintextPeers
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
