@@ -184,6 +184,7 @@ func (r *runner) adviseLogin(o *remote.Observation) {
 If the users came with restored data, set spec.auth.enabled, and the operator gives root a password.
 If root has only a certificate, run etcdctl on your machine:
 
+  umask 077
   for file in ca.crt tls.crt tls.key; do
     kubectl get secret -n %[1]s %[2]s -o go-template="{{index .data \"$file\" | base64decode}}" >$file
   done
