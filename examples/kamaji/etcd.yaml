@@ -3,7 +3,10 @@ apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata: {name: demo}
 spec:
-  storage: {size: 8Gi}
+  storage:
+    size: 8Gi
+    # For a platform that deletes clusters without their namespace, and wants their data gone:
+    # persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}
   options:
     autoCompactionRetention: 5m     # Kamaji turns off the compaction of its API servers
   tls: {client: {auto: {}}, peer: {auto: {}}}
