@@ -183,7 +183,7 @@ test-oldest-kube: $(OLDEST_APISERVER) ## Run the API and RBAC tests against kube
 	TEST_ASSET_KUBE_APISERVER=$(abspath $<) $(MAKE) --no-print-directory test-integration
 
 .PHONY: test-contract
-test-contract: $(GOTESTSUM) $(TESTBED) ## Run the tests that need real etcd: the behaviour that the operator relies on, the launcher, and snapshots in a real S3 server; CONTRACT_VERSIONS=3.5.35,3.7.4
+test-contract: $(GOTESTSUM) $(TESTBED) ## Run the tests that need real etcd: the behaviour that the operator relies on, the launcher, and snapshots in a real S3 server; CONTRACT_VERSIONS=3.5.35,3.7.5
 	$(TESTBED) build etcd-3.5.35 etcd-3.6.16 $(addprefix etcd-,$(subst $(comma), ,$(CONTRACT_VERSIONS))) s3
 	ETCD_CONTRACT_REAL=1 $(TEST) $(UNCACHED) -p 2 ./internal/etcd/etcdtest/ ./test/guard/ ./internal/agent/ ./internal/snapshot/... $(ARGS)
 
@@ -226,7 +226,7 @@ robustness robustness-each: FORMAT := $(or $(FORMAT),standard-verbose)
 .PHONY: robustness-programs
 robustness-programs: $(TESTBED)
 	$(TESTBED) install
-	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.4
+	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.5
 
 .PHONY: robustness
 robustness: $(GOTESTSUM) robustness-programs ## Inject random faults into clusters of etcd processes, and check that they heal; FAULTS="kind,..." SEED=1 N=40 (or MINUTES=30) WORLDS=5 ARGS=-v
@@ -297,7 +297,7 @@ deploy: ## Install the operator from this tree into the testbed, or the image IM
 # The quick suite needs fewer versions of etcd than the others.
 .PHONY: e2e
 e2e: $(GOTESTSUM) $(TESTBED) ## Run end-to-end tests on the testbed (make testbed-up deploy first): the quick ones, SUITE=heal,nodes or ARGS="-run TestScale"
-	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --with s3 --etcd 3.5.35,3.6.16$(if $(SUITE)$(ARGS),$(comma)3.6.14$(comma)3.6.17$(comma)3.7.4) \
+	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --with s3 --etcd 3.5.35,3.6.16$(if $(SUITE)$(ARGS),$(comma)3.6.14$(comma)3.6.18$(comma)3.7.4) \
 		$(if $(filter production year,$(subst $(comma), ,$(SUITE))),--profile=production)
 	@[ -n "$${KUBECONFIG:-}" ] || .testbed/bin/kubectl --kubeconfig .testbed/kubeconfig get crd etcdclusters.etcd-operator.cozystack.io >/dev/null || \
 		{ echo 'e2e: the operator is not installed: run "make deploy"' >&2; exit 1; }

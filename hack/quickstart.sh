@@ -110,7 +110,7 @@ use_testbed() {
 		kubernetes=
 	fi
 	echo "==> Starting the testbed"
-	target testbed-up TESTBED_KUBERNETES="$kubernetes" TESTBED_ETCD="${ETCD_VERSION:-3.7.4}"
+	target testbed-up TESTBED_KUBERNETES="$kubernetes" TESTBED_ETCD="${ETCD_VERSION:-3.7.5}"
 	export KUBECONFIG=$PWD/.testbed/kubeconfig
 	target deploy COMMANDS="etcd-operator etcd-launcher kubectl-etcd"
 	programs=$programs:$PWD/.testbed/bin

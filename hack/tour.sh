@@ -44,7 +44,7 @@ kubectl -n "$namespace" apply -f - <<-YAML
 	  labels: {quickstart: tour}
 	spec:
 	  replicas: 3
-	  version: ${ETCD_VERSION:-3.7.4}
+	  version: ${ETCD_VERSION:-3.7.5}
 	  options: {autoCompactionRetention: 30m}
 	  tls: {client: {auto: {}}, peer: {auto: {}}}
 YAML

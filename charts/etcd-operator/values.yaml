@@ -25,7 +25,7 @@ imagePullSecrets: []
 
 # Repository of the etcd images, without a tag: it is "v" and spec.version. Default: the one that is built into the operator.
 etcdImageRepository: ""
-# Images by version, such as {3.7.4: REPOSITORY:v3.7.4@sha256:DIGEST}. Other versions come from etcdImageRepository.
+# Images by version, such as {3.7.5: REPOSITORY:v3.7.5@sha256:DIGEST}. Other versions come from etcdImageRepository.
 etcdImages: {}
 
 # Lets clusters set imageRepository, imageTagSuffix, extraArgs and env. Everyone who may edit an EtcdCluster can then run any image.

@@ -21,7 +21,7 @@ metadata:
     helm.sh/resource-policy: keep
 spec:
   replicas: 3
-  version: 3.7.4
+  version: 3.7.5
   updateStrategy:
     patches: {schedule: "0 3 * * 2"}  # Tuesdays, UTC: updates to the newest patch of this minor version
   deletionProtection: true          # also covers the backups, and the Secrets of the store and of clients

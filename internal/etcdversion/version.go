@@ -89,9 +89,9 @@ type Minor struct {
 
 // Minors are the supported minor versions, from the oldest to the newest. etcd is upgraded and downgraded by one of them at a time.
 var Minors = []Minor{
-	{Of: Version{Major: 3, Minor: 5}, NewestPatch: 36, AdvisedPatch: 36, MinimumPatch: 32},
-	{Of: Version{Major: 3, Minor: 6}, NewestPatch: 17, AdvisedPatch: 17, MinimumPatch: 11},
-	{Of: Version{Major: 3, Minor: 7}, NewestPatch: 4, AdvisedPatch: 4, MinimumPatch: 2},
+	{Of: Version{Major: 3, Minor: 5}, NewestPatch: 37, AdvisedPatch: 37, MinimumPatch: 32},
+	{Of: Version{Major: 3, Minor: 6}, NewestPatch: 18, AdvisedPatch: 18, MinimumPatch: 11},
+	{Of: Version{Major: 3, Minor: 7}, NewestPatch: 5, AdvisedPatch: 5, MinimumPatch: 2},
 }
 
 // CrashesOnLogOf reports whether v crashes on WAL entries that the minor version writer has written. Such entries remain until the cluster

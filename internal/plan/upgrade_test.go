@@ -96,9 +96,9 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 			c.Members[0].Health = Responds
 		}), TargetSpec, ""},
 		{"too old a patch of the same minor",
-			healthyCluster("3.6.4", "3.6.14", "3.6.14", "3.6.14"), TargetSpecWithoutVersion, "set version to 3.6.17"},
-		{"a known crash", with(healthyCluster("3.7.3", "3.6.16", "3.6.16"), from35), TargetSpecWithoutVersion, "set version to 3.7.4"},
-		{"back to a known crash", with(healthyCluster("3.7.2", "3.7.4", "3.7.4"), from35), TargetSpecWithoutVersion, "crashes on WAL"},
+			healthyCluster("3.6.4", "3.6.14", "3.6.14", "3.6.14"), TargetSpecWithoutVersion, "set version to 3.6.18"},
+		{"a known crash", with(healthyCluster("3.7.3", "3.6.16", "3.6.16"), from35), TargetSpecWithoutVersion, "set version to 3.7.5"},
+		{"back to a known crash", with(healthyCluster("3.7.2", "3.7.5", "3.7.5"), from35), TargetSpecWithoutVersion, "crashes on WAL"},
 		{"the patch without the crash", with(healthyCluster("3.7.4", "3.6.16", "3.6.16", "3.6.16", "3.6.16"), from35), TargetSpec, ""},
 		{"members have not crashed", with(healthyCluster("3.7.3", "3.7.3", "3.7.3"), from35), TargetSpec, ""},
 		{"another minor version, and all checks pass", upgrade(func(*Cluster) {}), TargetSpec, ""},
@@ -142,9 +142,9 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 		{"the snapshot failed", upgrade(func(c *Cluster) {
 			c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Failed: "s"}
 		}), TargetSpecWithoutVersion, ""},
-		{"two minor versions up", healthyCluster("3.7.3", "3.5.35", "3.5.35", "3.5.35"), TargetSpecWithoutVersion, "3.6.17 first"},
-		{"two minor versions up, half way", healthyCluster("3.7.3", "3.5.35", "3.6.16", "3.5.35"), TargetSpecWithoutVersion, "3.6.17 first"},
-		{"no recorded version, and an impossible one", healthyCluster("3.7.3", "", "3.5.35"), TargetSpecWithoutVersion, "3.6.17 first"},
+		{"two minor versions up", healthyCluster("3.7.3", "3.5.35", "3.5.35", "3.5.35"), TargetSpecWithoutVersion, "3.6.18 first"},
+		{"two minor versions up, half way", healthyCluster("3.7.3", "3.5.35", "3.6.16", "3.5.35"), TargetSpecWithoutVersion, "3.6.18 first"},
+		{"no recorded version, and an impossible one", healthyCluster("3.7.3", "", "3.5.35"), TargetSpecWithoutVersion, "3.6.18 first"},
 		{"an unsupported version", healthyCluster("4.0.0", "3.7.3", "3.7.3"), TargetSpecWithoutVersion, "not supported"},
 
 		{"an upgrade that has begun continues, even with an unhealthy member",
@@ -208,10 +208,10 @@ func TestNoRollbackToAVersionThatCannotReadTheData(t *testing.T) {
 		{"it gets 3.7 again if 3.6 cannot read its data after the rollback", "3.7.3", "3.6.16", func(v *Versions) {
 			v.Failed, v.NeedsNewerEtcd = true, true
 		}, TargetSpec, true, ""},
-		{"it may get another patch of 3.7 unchecked", "3.7.4", "3.6.16", func(v *Versions) { v.NeedsNewerEtcd = true }, TargetSpec, true, ""},
+		{"it may get another patch of 3.7 unchecked", "3.7.5", "3.6.16", func(v *Versions) { v.NeedsNewerEtcd = true }, TargetSpec, true, ""},
 		{"3.6 in the spec is refused if it cannot read the data", "3.6.16", "3.6.16", func(v *Versions) {
 			v.NeedsNewerEtcd = true
-		}, TargetSpecWithoutVersion, true, "set version to 3.7.4 first"},
+		}, TargetSpecWithoutVersion, true, "set version to 3.7.5 first"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := healthyCluster(tc.wanted, "3.6.16", tc.given)
@@ -234,13 +234,13 @@ func TestMembersGetANewEnoughPatchFirst(t *testing.T) {
 		c     Cluster
 		first string // the intermediate patch; empty if none is needed
 	}{
-		{"the patch is too old", healthyCluster("3.6.16", "3.5.10", "3.5.10", "3.5.10"), "3.5.36"},
-		{"a member has the newer patch", healthyCluster("3.6.16", "3.5.10", "3.5.36", "3.5.10"), "3.5.36"},
+		{"the patch is too old", healthyCluster("3.6.16", "3.5.10", "3.5.10", "3.5.10"), "3.5.37"},
+		{"a member has the newer patch", healthyCluster("3.6.16", "3.5.10", "3.5.37", "3.5.10"), "3.5.37"},
 		{"a user has chosen another patch", healthyCluster("3.6.16", "3.5.10", "3.5.33", "3.5.10"), "3.5.33"},
-		{"all members have the newer patch, but it is not recorded", healthyCluster("3.6.16", "3.5.10", "3.5.36", "3.5.36"), "3.5.36"},
-		{"the newer patch is recorded", healthyCluster("3.6.16", "3.5.36", "3.5.36", "3.5.36"), ""},
-		{"without a record, the members' patch counts", healthyCluster("3.6.16", "", "3.5.10", "3.5.10"), "3.5.36"},
-		{"a record of an earlier minor version is ignored", healthyCluster("3.7.4", "3.5.10", "3.6.16", "3.6.16"), ""},
+		{"all members have the newer patch, but it is not recorded", healthyCluster("3.6.16", "3.5.10", "3.5.37", "3.5.37"), "3.5.37"},
+		{"the newer patch is recorded", healthyCluster("3.6.16", "3.5.37", "3.5.37", "3.5.37"), ""},
+		{"without a record, the members' patch counts", healthyCluster("3.6.16", "", "3.5.10", "3.5.10"), "3.5.37"},
+		{"a record of an earlier minor version is ignored", healthyCluster("3.7.5", "3.5.10", "3.6.16", "3.6.16"), ""},
 		{"the upgrade has begun", healthyCluster("3.6.16", "3.5.10", "3.6.16", "3.5.10"), ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

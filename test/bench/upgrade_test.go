@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-const nextVersion = "3.7.4"
+const nextVersion = "3.7.5"
 
 // rollout is a change for which all members are restarted, one after the other.
 type rollout struct {

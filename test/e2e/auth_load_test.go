@@ -54,7 +54,7 @@ func TestAuthenticationIsEnabledAndDisabledUnderLoad(t *testing.T) {
 // TestAuthenticationWorksInEveryMinorVersion creates a cluster with authentication for etcd 3.5 and 3.7; other tests use 3.6. Then it
 // changes root's password directly in etcd, which locks the operator out until the Secret has that password too.
 func TestAuthenticationWorksInEveryMinorVersion(t *testing.T) {
-	for _, version := range []string{"3.5.35", "3.7.4"} {
+	for _, version := range []string{"3.5.35", "3.7.5"} {
 		t.Run(version, func(t *testing.T) {
 			parallel(t, 4)
 			c := newClusterWithAuth(t, encryptedOnly, authenticated, withVersion(version))

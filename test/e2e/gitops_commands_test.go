@@ -91,7 +91,7 @@ func TestForcedSyncAfterEachCommandLosesNoData(t *testing.T) {
 		"restart back --yes --watch",
 		"restore back --in-place --from first --apply",
 		"recover back --from first --yes",
-		"upgrade back --to 3.7.4 --yes --watch",
+		"upgrade back --to 3.7.5 --yes --watch",
 	} {
 		if strings.HasPrefix(command, "recover") {
 			broken := &busyCluster{c, nil}

@@ -97,7 +97,7 @@ func (d *bucketCluster) applyHardenedExample() {
 	const schedule = "kind: EtcdSnapshotSchedule\nmetadata:\n  name: "
 	s3 := d.bucket.Location("", false).S3
 	d.applyExample("production", append(d.ownPriorityClass(),
-		"version: 3.7.4", "version: 3.6.14\n  serviceAccountName: etcd",
+		"version: 3.7.5", "version: 3.6.14\n  serviceAccountName: etcd",
 		"    requests:", "    limits: {cpu: 1, memory: 3Gi}\n    requests:", "cpu: 500m", "cpu: 100m", "memory: 3Gi", "memory: 256Mi",
 		"# networkPolicy: {}", fmt.Sprintf("networkPolicy: {clients: [{cidr: %[1]q}], stores: [{cidr: %[1]q}]}", bed.HostCIDR),
 		schedule+"demo", schedule+"often", "  verify:", "  continuous: {}\n  verify:",

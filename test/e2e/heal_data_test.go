@@ -164,7 +164,7 @@ func (w *busyCluster) compact() {
 // TestMemberWithCorruptDataIsReplacedAndTheAlarmDisarmed flips a bit while the member runs. Comparing the members' data finds it,
 // at the latest after the next compaction. The alarm must then be disarmed, because etcd rejects writes until then.
 func TestMemberWithCorruptDataIsReplacedAndTheAlarmDisarmed(t *testing.T) {
-	for _, version := range []string{"3.5.35", "3.6.16", "3.7.4"} {
+	for _, version := range []string{"3.5.35", "3.6.16", "3.7.5"} {
 		t.Run(version, func(t *testing.T) {
 			parallel(t, 3)
 			w := newBusyCluster(t, 3, manyReplacements, withVersion(version))

@@ -197,7 +197,7 @@ func TestMemberWithAMissingImageIsNotReplaced(t *testing.T) {
 
 func TestMemberWithDataOfAnotherVersionIsNotReplaced(t *testing.T) {
 	parallel(t, 4)
-	newer := newBusyCluster(t, 1, withVersion("3.7.4"))
+	newer := newBusyCluster(t, 1, withVersion("3.7.5"))
 	theirs := newer.volumeDir(newer.memberNames()[0])
 	w := newBusyCluster(t, 3)
 	victim := follower(w.cluster)

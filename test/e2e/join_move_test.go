@@ -255,7 +255,7 @@ func (m *move) expectManaged() {
 	m.createPVC()
 	m.createSnapshot("saved", v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk"}}, nil)
 	m.awaitComplete("saved")
-	next := map[string]string{"3.5.35": etcdVersion, etcdVersion: "3.7.4"}[o.Spec.Version]
+	next := map[string]string{"3.5.35": etcdVersion, etcdVersion: "3.7.5"}[o.Spec.Version]
 	m.change(withVersion(next))
 	m.await("all members run "+next, func() { m.Expect(m.get().Status.Members).To(gomega.HaveEach(gomega.HaveField("Version", next))) })
 	m.awaitReady(3)

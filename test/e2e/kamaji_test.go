@@ -47,7 +47,7 @@ func TestTenantsOfKamajiKeepServingAndStayApart(t *testing.T) {
 		one.keepWriting(t)
 	}
 	k.check("their start")
-	c.maintain([]string{"3.7.4"}, k.reconcile, k.check)
+	c.maintain([]string{"3.7.5"}, k.reconcile, k.check)
 	c.await("the history is compacted", func() {
 		c.Expect(c.doWithFiles(k.rootFiles(), readKeys("/", clientv3.WithRev(2)))).To(gomega.MatchError(rpctypes.ErrCompacted))
 	})

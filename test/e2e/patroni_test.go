@@ -34,7 +34,7 @@ func TestPatroniKeepsItsPrimary(t *testing.T) {
 		c.Expect(p.term()).To(gomega.Equal(term), "after "+after)
 		t.Logf("the primary is the same after %s", after)
 	}
-	c.maintain([]string{etcdVersion, "3.7.4"}, p.mountSecret, check)
+	c.maintain([]string{etcdVersion, "3.7.5"}, p.mountSecret, check)
 	p.awaitLine("Invalid auth token")
 	check("an expired token")
 }

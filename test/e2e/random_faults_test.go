@@ -97,7 +97,7 @@ func TestFaultsOnRealKubelets(t *testing.T) {
 	}
 	close(seeds)
 	for i := range *flagClusters {
-		version := []string{"3.6.16", "3.7.4", "3.5.35"}[i%3]
+		version := []string{"3.6.16", "3.7.5", "3.5.35"}[i%3]
 		t.Run(fmt.Sprintf("%d: etcd %s", i+1, version), func(t *testing.T) {
 			parallel(t, 3)
 			w := newBusyCluster(t, 3, manyReplacements, withVersion(version))

@@ -51,12 +51,12 @@ func TestRestoreWithoutRoomStopsNoMember(t *testing.T) {
 // TestVolumeOfANewerVersionIsRestoredOnlyWithThatVersion goes back to data from before a downgrade.
 func TestVolumeOfANewerVersionIsRestoredOnlyWithThatVersion(t *testing.T) {
 	parallel(t, 2)
-	w := newBusyCluster(t, 1, withVersion("3.7.4"))
+	w := newBusyCluster(t, 1, withVersion("3.7.5"))
 	previous := w.load.Journal.Acked()
 	w.restoreFrom("present")
 	w.changeVersion(etcdVersion)
 	w.expectRefusedRestore("previous", "it is from etcd 3.7")
-	w.changeVersion("3.7.4")
+	w.changeVersion("3.7.5")
 	w.restoreFrom("previous")
 	w.expectKeys(previous)
 }

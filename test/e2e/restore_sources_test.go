@@ -38,7 +38,7 @@ func (r restoreCase) String() string {
 func restoreCases() (all []restoreCase) {
 	stores, securities := []string{"S3", "S3 over TLS", "a claim", "an EtcdSnapshot"}, []string{"plain", "mutual", "passwords"}
 	for i, v := range [][2]string{
-		{"3.5.35", "3.5.35"}, {"3.6.16", "3.6.16"}, {"3.7.4", "3.7.4"}, {"3.5.35", "3.6.16"}, {"3.6.16", "3.7.4"}, {"3.5.35", "3.7.4"},
+		{"3.5.35", "3.5.35"}, {"3.6.16", "3.6.16"}, {"3.7.5", "3.7.5"}, {"3.5.35", "3.6.16"}, {"3.6.16", "3.7.5"}, {"3.5.35", "3.7.5"},
 	} {
 		for j, store := range stores {
 			members := []int32{1, 3}[(i+j)%2]

@@ -278,7 +278,7 @@ func (c *cluster) retryFetch(b *bed.Bucket) {
 // soon as the version is corrected.
 func TestSnapshotOfANewerMinorVersionIsRefused(t *testing.T) {
 	parallel(t, 2)
-	old := newCluster(t, replicas(1), withVersion("3.7.4"))
+	old := newCluster(t, replicas(1), withVersion("3.7.5"))
 	old.awaitReady(1)
 	p := old.writeAndSnapshotDirectly(anonymous)
 	claim, dir := old.createSharedPVC()
@@ -290,7 +290,7 @@ func TestSnapshotOfANewerMinorVersionIsRefused(t *testing.T) {
 	c.awaitNotReady(v1alpha2.FailureSnapshotTooNew, "spec.version")
 	c.Expect(condition(c.get(), v1alpha2.ConditionStalled)).To(gomega.HavePrefix("True"))
 
-	c.change(withVersion("3.7.4"))
+	c.change(withVersion("3.7.5"))
 	c.awaitReady(1)
 	c.expectRestored(p)
 	c.await("the Pod no longer mounts the claim with the snapshot", func() {

@@ -146,7 +146,7 @@ func TestClusterLivesInARestrictedNamespace(t *testing.T) {
 
 	lost := follower(w.cluster)
 	w.expectReplacement(lost, v1alpha2.FailureDataLost, func() { w.harmVolume(lost, bed.Wipe) })
-	w.changeVersion("3.7.4")
+	w.changeVersion("3.7.5")
 	w.stopAndVerify(w.load)
 
 	restored := newClusterIn(t, tenant.namespace, "copy", replicas(1), suited, restoredFromSnapshot("now"))

@@ -18,11 +18,11 @@ func TestRolloutWaitsForADrainedNode(t *testing.T) {
 	c.awaitReady(3)
 	w := &busyCluster{c, c.startLoad()}
 	before, stopped := w.identity(), w.watchStopped()
-	w.change(withVersion("3.7.4"))
+	w.change(withVersion("3.7.5"))
 	var first string
 	w.await("the first member gets the new version", func() {
 		for _, m := range w.members() {
-			if m.Spec.Version == "3.7.4" {
+			if m.Spec.Version == "3.7.5" {
 				first = m.Name
 			}
 		}
@@ -54,7 +54,7 @@ func TestRolloutWaitsForADrainedNode(t *testing.T) {
 
 	_, err = testbed.Kubectl(t, "uncordon", node)
 	w.Expect(err).NotTo(gomega.HaveOccurred())
-	w.awaitVersion("3.7.4", 3)
+	w.awaitVersion("3.7.5", 3)
 	w.Expect(stopped()).To(gomega.BeNumerically("<=", 1), "highest number of members that were stopped at once")
 	w.expectSurvivors(before)
 	w.stopAndVerify(w.load)

@@ -18,7 +18,7 @@ func TestEveryMinorVersionIsRestoredFromEveryStoreWithAnyTLS(t *testing.T) {
 		"plain": nil, "encrypted": {encryptedOnly}, "mutual": {autoTLS}, "by password": {encryptedOnly, authenticated},
 		"by certificate": {autoTLS, authenticated},
 	}
-	for _, minor := range []string{"3.5.35", etcdVersion, "3.7.4"} {
+	for _, minor := range []string{"3.5.35", etcdVersion, "3.7.5"} {
 		for access, options := range accesses {
 			t.Run(minor+" "+access, func(t *testing.T) {
 				parallel(t, 3)

@@ -156,7 +156,7 @@ func TestSecuredClusterIsSavedToS3OnceTheCredentialsWork(t *testing.T) {
 // TestClusterWithoutTLSIsSavedToAVolume stores snapshots on a PVC. Then it damages one of them, and deletes it.
 func TestClusterWithoutTLSIsSavedToAVolume(t *testing.T) {
 	parallel(t, 1)
-	c := newCluster(t, replicas(1), memory, withVersion("3.7.4"))
+	c := newCluster(t, replicas(1), memory, withVersion("3.7.5"))
 	c.awaitReady(1)
 	revision := c.writeKeys(anonymous)
 	c.createPVC()

@@ -217,7 +217,7 @@ func changeEverything(primary, standby *site, keys string) {
 	primary.commit(func() {
 		primary.setPassword("app", "app-2")
 		primary.spec.Auth.Users = primary.spec.Auth.Users[:1]
-		primary.spec.Version = "3.7.4"
+		primary.spec.Version = "3.7.5"
 		primary.encrypt(keys)
 	})
 	primary.awaitFor(archiveLimit, "the primary is upgraded", func() {
@@ -226,10 +226,10 @@ func changeEverything(primary, standby *site, keys string) {
 	primary.awaitReady(3)
 	standby.awaitFor(archiveLimit, "the standby names the differences", func() {
 		standby.Expect(standby.get().Status.Standby.Comparison.Differences).To(gomega.ContainElements(
-			gomega.ContainSubstring("set spec.version to 3.7.4"), gomega.ContainSubstring("user app has a password that differs"),
+			gomega.ContainSubstring("set spec.version to 3.7.5"), gomega.ContainSubstring("user app has a password that differs"),
 			gomega.ContainSubstring("user gone is declared"), gomega.ContainSubstring("clients need the CA")))
 	})
-	standby.commit(func() { standby.spec.Version = "3.7.4" })
+	standby.commit(func() { standby.spec.Version = "3.7.5" })
 	old := standby.deleteClientCA()
 	primary.replaceClientCA(func() {})
 	standby.awaitOtherClientCA(old, func() {}) // the last step restarts its Pod, and "promote" refuses meanwhile

@@ -74,7 +74,7 @@ func TestStandbyTakesOverAsPlannedAndAfterALoss(t *testing.T) {
 	t.Log("the standby follows through its restart, and through an upgrade and a restore of the primary")
 	standby.deletePod(standby.memberNames()[0], true)
 	standby.awaitFollowing(primary)
-	upgrade := map[string]any{"version": "3.7.4"}
+	upgrade := map[string]any{"version": "3.7.5"}
 	primary.Expect((&busyCluster{primary.cluster, load}).patchSpec(upgrade)).To(gomega.Succeed())
 	primary.await("the primary is upgraded", func() { primary.Expect(primary.get().Status.ClusterVersion).To(gomega.Equal("3.7")) })
 	primary.awaitReady(1)

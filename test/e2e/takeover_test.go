@@ -46,7 +46,7 @@ func TestClustersOfVersion05GoOnWithoutARestart(t *testing.T) {
 			e.losePod(e.memberNames()[0])
 			e.restartMembers()
 			e.Expect(e.identity()).To(gomega.Equal(e.before))
-			e.scaleSaveAndUpgrade("3.7.4")
+			e.scaleSaveAndUpgrade("3.7.5")
 		}},
 		"with TLS and authentication": {options: []option{userCertificates, passwords, withQuota}, after: func(e *earlierCluster) {
 			e.expectUntouched()
@@ -55,7 +55,7 @@ func TestClustersOfVersion05GoOnWithoutARestart(t *testing.T) {
 			e.losePod(e.memberNames()[0])
 			e.restartMembers()
 			e.Expect(e.identity()).To(gomega.Equal(e.before))
-			e.scaleSaveAndUpgrade("3.7.4")
+			e.scaleSaveAndUpgrade("3.7.5")
 		}},
 		"with certificates that etcd created": {options: []option{func(o *v1alpha2.EtcdCluster) {
 			metav1.SetMetaDataAnnotation(&o.ObjectMeta, selfSignedPeers, "true")
@@ -79,7 +79,7 @@ func TestClustersOfVersion05GoOnWithoutARestart(t *testing.T) {
 			e.deletePod(e.memberNames()[0], false)
 			e.awaitReady(3)
 			e.restartMembers()
-			e.scaleSaveAndUpgrade("3.7.4")
+			e.scaleSaveAndUpgrade("3.7.5")
 			e.Expect(e.identity().ClusterID).To(gomega.Equal(e.before.ClusterID))
 		}},
 		"paused": {options: []option{replicas(0)}, after: func(e *earlierCluster) {
@@ -88,7 +88,7 @@ func TestClustersOfVersion05GoOnWithoutARestart(t *testing.T) {
 			e.scale(1)
 			e.awaitReady(1)
 			e.Expect(e.identity()).To(gomega.Equal(e.before))
-			e.scaleSaveAndUpgrade("3.7.4")
+			e.scaleSaveAndUpgrade("3.7.5")
 		}},
 	})
 }

@@ -60,7 +60,7 @@ func TestAdvisedPauseRegainsAccessAfterTheClientCAAndAVoterAreLost(t *testing.T)
 func TestCrashingVersionIsRolledBackAfterThePeerCAIsLost(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, autoTLS)
-	w.Expect(testbed.Break(t, "3.7.4", "3.7.8")).To(gomega.Succeed())
+	w.Expect(testbed.Break(t, "3.7.5", "3.7.8")).To(gomega.Succeed())
 	w.change(withVersion("3.7.8"))
 	var victim string
 	w.await("a member crashes", func() {

@@ -32,7 +32,7 @@ func tlsCases() (all []tlsCase) {
 	for i, plane := range planes {
 		for j, source := range sources {
 			all = append(all, tlsCase{etcdVersion, plane, source, false}, tlsCase{etcdVersion, plane, source, true},
-				tlsCase{"3.5.35", plane, source, (i+j)%2 == 0}, tlsCase{"3.7.4", plane, source, (i+j)%2 == 1})
+				tlsCase{"3.5.35", plane, source, (i+j)%2 == 0}, tlsCase{"3.7.5", plane, source, (i+j)%2 == 1})
 		}
 	}
 	return all

@@ -25,7 +25,7 @@ func TestVersionThatCannotStartReachesNoMember(t *testing.T) {
 func TestVersionThatCannotReadTheDataAffectsOneMember(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3)
-	w.Expect(testbed.Break(t, "3.7.4", "3.7.9")).To(gomega.Succeed())
+	w.Expect(testbed.Break(t, "3.7.5", "3.7.9")).To(gomega.Succeed())
 	before, starts, stopped := w.identity(), w.restartCounts(), w.watchStopped()
 	w.change(withVersion("3.7.9"))
 	failed := w.awaitRolledBack(v1alpha2.FailureCrashing)
@@ -46,11 +46,11 @@ func TestUpgradeIsRolledBackOnAFullVolume(t *testing.T) {
 	for _, p := range w.pods() {
 		nodes[p.Name] = p.Spec.NodeName
 	}
-	w.change(withVersion("3.7.4"))
+	w.change(withVersion("3.7.5"))
 	var victim string
 	w.await("the first member gets the new version", func() {
 		for _, m := range w.members() {
-			if m.Spec.Version == "3.7.4" {
+			if m.Spec.Version == "3.7.5" {
 				victim = m.Name
 			}
 		}

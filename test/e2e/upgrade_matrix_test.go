@@ -19,7 +19,7 @@ func TestEveryUpgradeAndDowngrade(t *testing.T) {
 				parallel(t, int(size))
 				w := newBusyCluster(t, size, withVersion("3.5.35"))
 				before := w.identity()
-				for _, version := range []string{"3.6.14", "3.6.16", "3.7.4", "3.6.16", "3.5.35"} {
+				for _, version := range []string{"3.6.14", "3.6.16", "3.7.5", "3.6.16", "3.5.35"} {
 					w.changeVersion(version)
 				}
 				w.expectSurvivors(before)
@@ -30,7 +30,7 @@ func TestEveryUpgradeAndDowngrade(t *testing.T) {
 				w := newBusyCluster(t, size, memory, withVersion("3.5.35"))
 				before := w.identity()
 				w.changeVersion("3.6.16")
-				w.changeVersion("3.7.4")
+				w.changeVersion("3.7.5")
 				w.Expect(w.identity().ClusterID).To(gomega.Equal(before.ClusterID))
 				w.stopAndVerify(w.load)
 			})

@@ -27,7 +27,7 @@ func TestMinorVersionIsUpgradedInMemory(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, memory)
 	before := w.identity()
-	w.changeVersion("3.7.4")
+	w.changeVersion("3.7.5")
 	w.Expect(w.identity().ClusterID).To(gomega.Equal(before.ClusterID))
 	w.expectVersionRefused("3.6.16", "an in-memory cluster cannot be downgraded")
 	w.stopAndVerify(w.load)
@@ -128,7 +128,7 @@ func TestUnavailableVersionReachesNoMember(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, withVersion("3.5.35"))
 	before, starts := w.identity(), w.restartCounts()
-	w.expectVersionRefused("3.7.4", "set version to 3.6.17 first")
+	w.expectVersionRefused("3.7.5", "set version to 3.6.18 first")
 	w.expectVersionRefused("4.0.0", "version must be of a supported minor")
 	w.expectVersionStalled("3.6.99", "RehearsalFailed", "etcd:v3.6.99", starts) // this image does not exist
 	w.change(withVersion("3.5.35"))

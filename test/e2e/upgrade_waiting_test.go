@@ -17,7 +17,7 @@ func TestWaitingUpgradeHoldsUpNoOtherSettings(t *testing.T) {
 	w := newBusyCluster(t, 3)
 	before := w.identity()
 	w.Expect(testbed.Create(w.ctx, w.yearlySchedule("backups"))).To(gomega.Succeed())
-	w.change(withVersion("3.7.4"))
+	w.change(withVersion("3.7.5"))
 	w.awaitNotReady("AwaitingSnapshot", "backups")
 	w.change(func(o *v1alpha2.EtcdCluster) { o.Spec.Options = &v1alpha2.EtcdOptions{SnapshotCount: new(int64(7000))} })
 	w.await("all members have the new option, but still the old version", func() {
@@ -27,8 +27,8 @@ func TestWaitingUpgradeHoldsUpNoOtherSettings(t *testing.T) {
 		w.Expect(w.get().Status.Version).To(gomega.Equal(etcdVersion))
 	})
 	w.createSharedPVC()
-	w.awaitVersion("3.7.4", 3)
-	w.Expect(w.countUpgradeSnapshots("3.7.4")).To(gomega.Equal(1), "snapshots that were taken before the upgrade")
+	w.awaitVersion("3.7.5", 3)
+	w.Expect(w.countUpgradeSnapshots("3.7.5")).To(gomega.Equal(1), "snapshots that were taken before the upgrade")
 	w.expectSurvivors(before)
 	w.stopAndVerify(w.load)
 }

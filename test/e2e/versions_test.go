@@ -13,7 +13,7 @@ import (
 // TestEveryMinorVersionIsCreatedScaledAndPaused covers etcd 3.5 and 3.7. TestScaleAndPauseLoseNoWrite covers 3.6, the default of these
 // tests.
 func TestEveryMinorVersionIsCreatedScaledAndPaused(t *testing.T) {
-	for _, version := range []string{"3.5.35", "3.7.4"} {
+	for _, version := range []string{"3.5.35", "3.7.5"} {
 		t.Run(version, func(t *testing.T) {
 			parallel(t, 4)
 			c := newCluster(t, withVersion(version))

@@ -185,7 +185,7 @@ func (y *year) patchEtcd() {
 		})
 	}
 	for _, c := range y.clusters {
-		(&busyCluster{cluster: c.cluster}).awaitVersion("3.6.17", 3)
+		(&busyCluster{cluster: c.cluster}).awaitVersion("3.6.18", 3)
 	}
 }
 

@@ -20,20 +20,20 @@ func TestUnsupportedVersionChangeIsRefusedWithTheNextVersion(t *testing.T) {
 		{"minor-up-again", "3.6.16", "3.6.16", "3.7.3", ""},
 		{"minor-down", "3.7.3", "3.7.3", "3.6.16", ""},
 		{"upgrade-reverted", "3.5.35", "3.6.16", "3.5.35", ""},
-		{"two-up", "3.5.35", "3.5.35", "3.7.3", "set version to 3.6.17 first"},
-		{"two-up-half-way", "3.5.35", "3.6.16", "3.7.3", "set version to 3.6.17 first"},
-		{"two-down", "3.7.3", "3.7.3", "3.5.35", "set version to 3.6.17 first"},
-		{"old-patch", "3.5.10", "3.5.31", "3.6.16", ""}, // members get 3.5.36 first
+		{"two-up", "3.5.35", "3.5.35", "3.7.3", "set version to 3.6.18 first"},
+		{"two-up-half-way", "3.5.35", "3.6.16", "3.7.3", "set version to 3.6.18 first"},
+		{"two-down", "3.7.3", "3.7.3", "3.5.35", "set version to 3.6.18 first"},
+		{"old-patch", "3.5.10", "3.5.31", "3.6.16", ""}, // members get 3.5.37 first
 		{"old-patch-of-3-6", "3.6.10", "3.6.10", "3.7.3", ""},
-		{"old-target", "3.6.16", "3.6.16", "3.5.31", "set version to 3.5.36"},
-		{"old-target-up", "3.5.35", "3.5.35", "3.6.0", "set version to 3.6.17"},
-		{"old-target-up-again", "3.6.16", "3.6.16", "3.7.1", "set version to 3.7.4"},
-		{"patch-too-far-down", "3.6.16", "3.6.16", "3.6.0", "set version to 3.6.17"},
+		{"old-target", "3.6.16", "3.6.16", "3.5.31", "set version to 3.5.37"},
+		{"old-target-up", "3.5.35", "3.5.35", "3.6.0", "set version to 3.6.18"},
+		{"old-target-up-again", "3.6.16", "3.6.16", "3.7.1", "set version to 3.7.5"},
+		{"patch-too-far-down", "3.6.16", "3.6.16", "3.6.0", "set version to 3.6.18"},
 		{"upgrade-reverted-to-an-old-patch", "3.5.10", "3.5.35", "3.5.10", ""},
 		{"another-major", "3.7.3", "3.7.3", "4.0.0", "version must be of a supported minor: 3.5, 3.6 or 3.7"},
 		{"older-than-all", "3.5.35", "3.5.35", "3.4.37", "version must be of a supported minor: 3.5, 3.6 or 3.7"},
 		{"newer-than-the-operator", "3.6.16", "3.6.16", "3.8.0", ""}, // the operator reports it
-		{"running-version-unknown", "", "3.5.35", "3.7.3", "set version to 3.6.17 first"},
+		{"running-version-unknown", "", "3.5.35", "3.7.3", "set version to 3.6.18 first"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			o := object(t, "EtcdCluster", ns, tc.name, "{version: "+tc.spec+"}")
@@ -59,18 +59,18 @@ func TestUnsupportedVersionChangeIsRefusedWithTheNextVersion(t *testing.T) {
 		})
 	}
 	t.Run("a version without probes is rejected for a new cluster", func(t *testing.T) {
-		expectRefusal(t, kube.Create(t.Context(), object(t, "EtcdCluster", ns, "no-probes", "{version: 3.5.10}")), "set version to 3.5.36")
+		expectRefusal(t, kube.Create(t.Context(), object(t, "EtcdCluster", ns, "no-probes", "{version: 3.5.10}")), "set version to 3.5.37")
 		create(t, object(t, "EtcdCluster", ns, "probes", "{version: 3.5.11}"))
 	})
 	t.Run("the spec has no version", func(t *testing.T) {
 		o := object(t, "EtcdCluster", ns, "open", "{replicas: 3}")
 		create(t, o)
-		status := client.RawPatch("application/merge-patch+json", []byte(`{"status":{"clusterID":"c1","version":"3.5.36"}}`))
+		status := client.RawPatch("application/merge-patch+json", []byte(`{"status":{"clusterID":"c1","version":"3.5.37"}}`))
 		if err := kube.Status().Patch(t.Context(), o, status); err != nil {
 			t.Fatal(err)
 		}
-		expectRefusal(t, change(t, o, "version: 3.7.4"), "set version to 3.6.17 first")
-		for _, spec := range []string{"version: 3.6.17", "version: null", "replicas: 5"} {
+		expectRefusal(t, change(t, o, "version: 3.7.5"), "set version to 3.6.18 first")
+		for _, spec := range []string{"version: 3.6.18", "version: null", "replicas: 5"} {
 			if err := change(t, o, spec); err != nil {
 				t.Error(err)
 			}

@@ -76,7 +76,7 @@ make --no-print-directory testbed-empty
 rm -rf "$work"
 mkdir -p "$work"
 testbed up --with registry --etcd 3.6.16
-for version in v3.6.16 v3.7.4; do
+for version in v3.6.16 v3.7.5; do
 	crane push .testbed/images/etcd_$version.tar $address/coreos/etcd:$version >/dev/null
 done
 

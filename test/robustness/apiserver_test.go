@@ -34,7 +34,7 @@ import (
 )
 
 // versions are the etcd versions of the tested clusters.
-var versions = []string{"3.6.16", "3.7.4", "3.5.35"}
+var versions = []string{"3.6.16", "3.7.5", "3.5.35"}
 
 // harness is the kube-apiserver and the cache that all worlds share. A world is one etcd cluster with its own namespace, simulated nodes
 // and operator.

@@ -65,10 +65,10 @@ func randomConfig(rng *rand.Rand, kinds []fault) config {
 var eachKindConfigs = []config{
 	{"3.5.35", 5, features.Set{features.New}},
 	{"3.6.16", 3, features.Set{features.New, features.TLS, features.Auth, features.SignedTokens}},
-	{"3.7.4", 3, features.Set{features.New, features.Spare, features.TLS, features.Auth}},
+	{"3.7.5", 3, features.Set{features.New, features.Spare, features.TLS, features.Auth}},
 	{"3.5.35", 3, features.Set{features.New, features.TLS, features.Auth, features.Network}},
 	{"3.6.16", 3, features.Set{features.New, features.InMemory}},
-	{"3.7.4", 3, features.Set{features.New, features.Tuning, features.Retention, features.Placement}},
+	{"3.7.5", 3, features.Set{features.New, features.Tuning, features.Retention, features.Placement}},
 }
 
 func TestEveryFeatureRunsOrHasAReason(t *testing.T) {

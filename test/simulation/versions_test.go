@@ -151,7 +151,7 @@ func sameMinor(a, b string) bool {
 func isVersionRefused(w *world) bool {
 	c := w.cluster()
 	stalled := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionStalled)
-	return stalled != nil && stalled.Reason == "VersionRefused" && strings.Contains(stalled.Message, "set version to 3.6.17 first")
+	return stalled != nil && stalled.Reason == "VersionRefused" && strings.Contains(stalled.Message, "set version to 3.6.18 first")
 }
 
 // verifySnapshotTaken requires a snapshot from before the upgrade.
@@ -253,8 +253,8 @@ func TestVersionThatIsKnownToCrashReachesNoMember(t *testing.T) {
 			t.Fatalf("a member got the version: %s", w.describe())
 		}
 		stalled := meta.FindStatusCondition(w.cluster().Status.Conditions, v1alpha2.ConditionStalled)
-		return stalled != nil && strings.Contains(stalled.Message, "set version to 3.7.4")
+		return stalled != nil && strings.Contains(stalled.Message, "set version to 3.7.5")
 	})
-	w.setVersion("3.7.4")
-	w.waitFor("the second upgrade has ended", func() bool { return isSettledAt("3.7.4")(w) })
+	w.setVersion("3.7.5")
+	w.waitFor("the second upgrade has ended", func() bool { return isSettledAt("3.7.5")(w) })
 }

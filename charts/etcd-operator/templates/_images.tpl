@@ -5,7 +5,7 @@
 {{- $entries := list -}}
 {{- range $version, $reference := .Values.etcdImages -}}
 {{- if not (regexMatch `^(0|[1-9][0-9]{0,8})(\.(0|[1-9][0-9]{0,8})){2}$` $version) -}}
-{{- fail (printf "etcdImages: the key %q must be a version such as 3.7.4; with --set, write a backslash before each dot" $version) -}}
+{{- fail (printf "etcdImages: the key %q must be a version such as 3.7.5; with --set, write a backslash before each dot" $version) -}}
 {{- end -}}
 {{- if not (kindIs "invalid" $reference) -}}
 {{- if not (toString $reference | regexMatch (printf "%s:v%s%s" $name (regexQuoteMeta $version) $digest)) -}}

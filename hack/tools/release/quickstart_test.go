@@ -15,7 +15,7 @@ func TestQuickstartTakesTheFirstWayThatWorks(t *testing.T) {
 		{"REGISTRY=r.example", "your cluster", []string{"crane push", "--kube-context mine"}, []string{"testbed"}},
 		{"KUBECONFIG=", "kind", []string{"kind create", "--kube-context kind-etcd-quickstart"}, []string{"crane", "testbed"}},
 		{"KUBECONFIG= CLUSTERS=etcd-quickstart", "kind", []string{"kind export kubeconfig"}, []string{"kind create"}},
-		{testbed, "the testbed", []string{"--etcd=3.7.4 --kubernetes=bin/kubernetes/bin/"}, []string{"etcd-migrate", "cmd/..."}},
+		{testbed, "the testbed", []string{"--etcd=3.7.5 --kubernetes=bin/kubernetes/bin/"}, []string{"etcd-migrate", "cmd/..."}},
 		{testbed + "TESTBED_KUBERNETES=/k", "the testbed", []string{"--kubernetes=/k"}, []string{"micromamba"}},
 		{testbed + "CONDA=false", "the testbed", []string{"Kubernetes is compiled", "--kubernetes=\n"}, nil},
 	} {

@@ -128,7 +128,7 @@ var versionFormat = regexp.MustCompile(`^[0-9]+\.[0-9]+\.[0-9]+$`)
 
 func checkVersion(version string) error {
 	if version != "" && !versionFormat.MatchString(version) {
-		return fmt.Errorf("--version %q is not a version such as 3.6.17", version)
+		return fmt.Errorf("--version %q is not a version such as 3.6.18", version)
 	}
 	return nil
 }

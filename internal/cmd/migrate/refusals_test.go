@@ -71,7 +71,7 @@ func TestFlagsThatComeTooLateAreReported(t *testing.T) {
 		w.takeSteps(1)
 		c := &command{api: apiClient{w.Client, w.etcd}, now: time.Now}
 		if c.Out = out; flag == "--version" {
-			c.version = "3.6.17"
+			c.version = "3.6.18"
 		} else {
 			c.rootSecret = "mine"
 		}
@@ -302,14 +302,14 @@ func TestTooOldEtcdIsRefusedUnlessTheVersionFlagNamesASupportedRelease(t *testin
 		running, wanted string // the version of the members, and the value of --version
 		isRefused       bool
 	}{
-		{"3.5.0", "", true}, {"3.5.10", "", true}, {"3.5.9", "3.5.10", true}, {"3.5.11", "", false}, {"3.5.9", "3.5.36", false},
-		{"3.5.9", "3.6.17", false},
+		{"3.5.0", "", true}, {"3.5.10", "", true}, {"3.5.9", "3.5.10", true}, {"3.5.11", "", false}, {"3.5.9", "3.5.37", false},
+		{"3.5.9", "3.6.18", false},
 	} {
 		w := newWorld(t, nil)
 		w.etcd.change = func(s *etcd.Status) { s.Version = tc.running }
 		s, reasons, err := (&command{api: apiClient{w.Client, w.etcd}, version: tc.wanted}).inspect(t.Context(), shop)
 		kubetest.Must(t, err)
-		if got := strings.Join(reasons, "\n"); strings.Contains(got, "add --version 3.5.36") != tc.isRefused || !tc.isRefused && got != "" {
+		if got := strings.Join(reasons, "\n"); strings.Contains(got, "add --version 3.5.37") != tc.isRefused || !tc.isRefused && got != "" {
 			t.Errorf("%s with --version %q: got %q", tc.running, tc.wanted, got)
 		}
 		if given := translate(s).Members[0].Spec.Version; given != tc.running {

@@ -13,7 +13,7 @@ import (
 )
 
 // Known lists the etcd versions that are tested, one for each supported minor.
-var Known = []string{"3.5.35", "3.6.16", "3.7.4"}
+var Known = []string{"3.5.35", "3.6.16", "3.7.5"}
 
 // defaultVersion is the version for tests with real processes if CONTRACT_VERSIONS is empty.
 const defaultVersion = "3.6.16"

@@ -8,7 +8,7 @@ import (
 
 func TestParseVersions(t *testing.T) {
 	for list, want := range map[string][]string{
-		"": {defaultVersion}, ",": {defaultVersion}, "3.7.4": {"3.7.4"}, "3.5.35,3.6.16, 3.7.4": Known,
+		"": {defaultVersion}, ",": {defaultVersion}, "3.7.5": {"3.7.5"}, "3.5.35,3.6.16, 3.7.5": Known,
 	} {
 		if got, err := parseVersions(list); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%q: got %v, %v, want %v", list, got, err, want)

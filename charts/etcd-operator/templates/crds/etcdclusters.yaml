@@ -7202,40 +7202,40 @@ spec:
             && self.spec.version.matches(''^3[.]([89]|[1-9][0-9])[.]''))'
         - fieldPath: .spec.version
           message: 'etcd before 3.5.11 does not answer readiness probes, so its members
-            would never become ready: set version to 3.5.36'
+            would never become ready: set version to 3.5.37'
           optionalOldSelf: true
           rule: '!has(self.spec.version) || !self.spec.version.matches(''^3[.]5[.]([0-9]|10)$'')
             || oldSelf.hasValue()'
         - message: 'version: etcd is upgraded one minor at a time, and members run
-            3.5: set version to 3.6.17 first'
+            3.5: set version to 3.6.18 first'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
             == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !(self.spec.version.startsWith(''3.7.'')
             && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
             oldSelf.status.version.startsWith(''3.5.'') : has(oldSelf.spec.version)
             && oldSelf.spec.version.startsWith(''3.5.'')))'
         - message: 'version: etcd is downgraded one minor at a time, and members run
-            3.7: set version to 3.6.17 first'
+            3.7: set version to 3.6.18 first'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
             == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !(self.spec.version.startsWith(''3.5.'')
             && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
             oldSelf.status.version.startsWith(''3.7.'') : has(oldSelf.spec.version)
             && oldSelf.spec.version.startsWith(''3.7.'')))'
         - message: 'version: a running cluster cannot change to a patch of etcd 3.5
-            before 3.5.32: set version to 3.5.36'
+            before 3.5.32: set version to 3.5.37'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
             == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$'')
             || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
             oldSelf.status.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$'')
             : has(oldSelf.spec.version) && oldSelf.spec.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$''))'
         - message: 'version: a running cluster cannot change to a patch of etcd 3.6
-            before 3.6.11: set version to 3.6.17'
+            before 3.6.11: set version to 3.6.18'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
             == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches(''^3[.]6[.]([0-9]|10)$'')
             || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
             oldSelf.status.version.matches(''^3[.]6[.]([0-9]|10)$'') : has(oldSelf.spec.version)
             && oldSelf.spec.version.matches(''^3[.]6[.]([0-9]|10)$''))'
         - message: 'version: a running cluster cannot change to a patch of etcd 3.7
-            before 3.7.2: set version to 3.7.4'
+            before 3.7.2: set version to 3.7.5'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
             == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches(''^3[.]7[.][01]$'')
             || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?

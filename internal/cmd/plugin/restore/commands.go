@@ -89,7 +89,7 @@ const restoreExamples = `  kubectl etcd restore demo-2 --from nightly-20261121-0
   kubectl etcd restore demo --from volumes --apply
   kubectl etcd restore demo --in-place --from nightly-20261121-020000 --apply
   kubectl etcd restore demo --in-place --cancel
-  kubectl etcd restore demo --from s3://backup/demo/now.db --endpoint https://s3.example.com:9000 --credentials s3 --version 3.6.17
+  kubectl etcd restore demo --from s3://backup/demo/now.db --endpoint https://s3.example.com:9000 --credentials s3 --version 3.6.18
   kubectl etcd restore demo-old --like demo --until "10m ago" --apply
   kubectl etcd restore demo --in-place --until-revision 48211 --apply
   kubectl etcd restore demo --from s3://backup/demo/ --region eu-west-1 --credentials s3 --encryption backup-keys --apply`

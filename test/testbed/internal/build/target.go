@@ -29,18 +29,19 @@ const VPACRDFolder = "vpa-crds"
 const DefaultEtcd = "3.6.16"
 
 // NewestEtcd is the version of the control plane's etcd. The examples use it too, so a first run compiles only one etcd.
-const NewestEtcd = "3.7.4"
+const NewestEtcd = "3.7.5"
 
-// otherPatches are the patches before and after DefaultEtcd. Few tests need them.
-var otherPatches = []string{"etcd-3.6.14", "etcd-3.6.17"}
+// otherPatches are the patches before and after DefaultEtcd, and the default of older operators. Few tests need them.
+var otherPatches = []string{"etcd-3.6.14", "etcd-3.6.18", "etcd-3.7.4"}
 
 // etcdModules maps each etcd version to the folder of its module.
 var etcdModules = map[string]string{
 	"3.5.35": "etcd35",
 	"3.6.14": "etcd36old",
 	"3.6.16": "etcd36",
-	"3.6.17": "etcd36new",
-	"3.7.4":  "etcd37",
+	"3.6.18": "etcd36new",
+	"3.7.4":  "etcd37old",
+	"3.7.5":  "etcd37",
 }
 
 // Target is what one go build command compiles.
