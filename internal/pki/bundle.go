@@ -33,7 +33,7 @@ func ReadBundle(text []byte) (cas Bundle, warning string, err error) {
 	if len(f.blocks) > maxCertificates {
 		return Bundle{}, "", errManyCertificates
 	}
-	return f.bundle(f.wasOverlooked)
+	return f.bundle(f.isStray)
 }
 
 // ParseRoots parses the CAs with which a client verifies a server. One readable CA is enough, because system bundles have certificates
@@ -60,19 +60,8 @@ func (f *file) bundle(maySkip func(block) bool) (Bundle, string, error) {
 	return NewBundle(all...), f.warning(), nil
 }
 
-// Overlooked returns the CAs in a file that earlier releases skipped without an error.
-func Overlooked(text []byte) Bundle {
-	var all []*x509.Certificate
-	f := readFile(text)
-	for _, b := range f.blocks {
-		if c, err := b.certificate(); err == nil && f.wasOverlooked(b) {
-			all = append(all, c)
-		}
-	}
-	return NewBundle(all...)
-}
-
-func (f *file) wasOverlooked(b block) bool { return !b.startsLine && f.blocks[len(f.blocks)-1].plain }
+// isStray reports whether a block begins in the middle of a line, in a file that ends in plain PEM. etcd skips such a block.
+func (f *file) isStray(b block) bool { return !b.startsLine && f.blocks[len(f.blocks)-1].plain }
 
 // With returns the union of two bundles.
 func (b Bundle) With(other Bundle) Bundle {

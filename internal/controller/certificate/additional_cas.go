@@ -48,7 +48,6 @@ func (p *plane) parseAdditionalCAs(from secretReference, data map[string][]byte,
 	if err == nil && p.isReadByEtcd(from.name) {
 		bundle, err = p.mountedBundle(from, key, text, bundle)
 	}
-	bundle = p.withoutOverlooked(from, text, pki.Material{Bundle: bundle})
 	switch {
 	case len(text) == 0:
 		return bundle, fmt.Errorf("%s %w", key, pki.ErrMissing)

@@ -53,22 +53,6 @@ func (p *plane) mountedBundle(n secretReference, key string, text []byte, whole 
 	return plain, nil
 }
 
-// withoutOverlooked leaves out the CAs that earlier releases overlooked in a file, if they are its only new ones. Otherwise an upgrade of
-// the operator would restart the members. The CA of m is never left out.
-func (p *plane) withoutOverlooked(n secretReference, text []byte, m pki.Material) pki.Bundle {
-	added := m.Bundle.Without(p.publishedFingerprints())
-	if added.Len() == 0 || added.Without(pki.Overlooked(text).Fingerprints()).Len() > 0 {
-		return m.Bundle
-	}
-	trusted := m.Bundle.Without(added.Fingerprints())
-	if len(m.Chain) > 0 && len(pki.TrustedBy(m.Chain, trusted, nil, p.now)) == 0 {
-		return m.Bundle
-	}
-	p.warnAbout(n.String(), fmt.Sprintf("the CA %q is not trusted, because a byte order mark or other text precedes its BEGIN marker: "+
-		"remove the CA, or remove that text, which restarts the members", added.Certificates()[0].Subject))
-	return trusted
-}
-
 // plainData returns a copy of the Secret's data with the current CA in plain PEM. Programs such as Kamaji read it.
 func (a *caSecret) plainData() map[string][]byte {
 	data := maps.Clone(a.secret.Data)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // encodeTwice gives a Secret a form that etcd cannot read.
@@ -63,25 +64,35 @@ func TestOtherFormsAreRefusedWhileEtcdMountsTheSecret(t *testing.T) {
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 }
 
-func TestOverlookedCAIsNamedAndRestartsNoMember(t *testing.T) {
+func TestEveryCAOfABundleIsTrusted(t *testing.T) {
 	t.Parallel()
-	for name, key := range map[string]string{"theirs-peer": pki.BundleEntry, "further": "roots"} {
+	for name, in := range map[string]struct {
+		key   string
+		plane resource.Plane
+	}{
+		"theirs":      {pki.BundleEntry, resource.ClientPlane},
+		"theirs-peer": {pki.BundleEntry, resource.PeerPlane},
+		"further":     {"roots", resource.ClientPlane},
+	} {
 		w, _ := newSecretCluster(t)
 		w.trustForClients(newUserCA(t, w, 3))
 		w.runAll()
 		data := w.secret(name).Data
-		both := slices.Concat(pki.NewBundle(newUserCA(t, w, 2).Certificate()).PEM(), data[key])
+		added := pki.NewBundle(newUserCA(t, w, 2).Certificate())
+		both := slices.Concat(added.PEM(), data[in.key])
 		for _, c := range []struct {
-			prefix, message string
-			restarts        int
-		}{{"\ufeff", `"CN=user CA 2" is not trusted`, 0}, {"", "", 3}, {"\ufeff", "", 0}} {
+			prefix   string
+			restarts int
+		}{{"\ufeff", 3}, {"", 0}, {"  ", 0}} {
 			w.restarts = 0
-			data[key] = slices.Concat([]byte(c.prefix), both)
+			data[in.key] = slices.Concat([]byte(c.prefix), both)
 			w.replaceData(name, data)
 			w.runAll()
-			w.expectCondition(v1alpha2.ReasonCertificatesValid, c.message)
-			if w.restarts != c.restarts {
-				t.Errorf("%s, %+v: %d restarts", name, c, w.restarts)
+			w.expectCondition(v1alpha2.ReasonCertificatesValid)
+			cas := (&clusterState{cluster: w.cluster()}).recordedStatus(in.plane).CAs
+			isTrusted := slices.ContainsFunc(cas, func(ca v1alpha2.TrustedCA) bool { return ca.Fingerprint == added.Fingerprints()[0] })
+			if !isTrusted || w.restarts != c.restarts {
+				t.Errorf("%s, after %q: trusted %t, %d restarts", name, c.prefix, isTrusted, w.restarts)
 			}
 		}
 	}

@@ -132,9 +132,6 @@ func (p *plane) checkSecret(n secretReference, need pki.Need) (pki.Material, *pr
 
 func (p *plane) checkData(n secretReference, data map[string][]byte, need pki.Need) (pki.Material, *problem) {
 	m, err := pki.Check(n.String(), data, need)
-	if need.Bundle.Len() == 0 {
-		m.Bundle = p.withoutOverlooked(n, data[pki.BundleEntry], m)
-	}
 	switch {
 	case err == nil:
 		p.warnAbout(n.String(), m.Warnings...)
