@@ -5,15 +5,20 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// EtcdClusterTLS configures TLS separately for clients and for the connections between members. A part that is not set
-// uses no TLS.
+// EtcdClusterTLS configures TLS separately for clients and for the connections between members.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.peer) || !has(self.plaintextPeers) || !self.plaintextPeers",message="tls.plaintextPeers excludes tls.peer: remove one of them"
 type EtcdClusterTLS struct {
-	// Client is TLS between clients and members.
+	// Client is TLS between clients and members. Unset means no TLS.
 	// +optional
 	Client *ClientTLS `json:"client,omitempty"`
-	// Peer is TLS between members. Both sides always present certificates.
+	// Peer is TLS between members. Both sides always present certificates. Unset means auto for a new cluster that does not
+	// join another one, and for members that have certificates already. Other members stay as they are.
 	// +optional
 	Peer *PeerTLS `json:"peer,omitempty"`
+	// PlaintextPeers turns TLS between members off. Anyone who reaches port 2380 can then read and change the data.
+	// +optional
+	PlaintextPeers bool `json:"plaintextPeers,omitempty"`
 }
 
 // ClientTLS defines where the certificates for client connections come from. Set exactly one of serverSecretRef,

@@ -68,6 +68,11 @@ type EtcdClusterStatus struct {
 	// +optional
 	DefaultNetworkPolicy bool `json:"defaultNetworkPolicy,omitempty"`
 
+	// PeerTLSByDefault is true if members use mutual TLS with each other even without spec.tls.peer, unless spec.tls.plaintextPeers is
+	// set. It is set when a new cluster bootstraps. Clusters that join or inherit members do not get it.
+	// +optional
+	PeerTLSByDefault bool `json:"peerTLSByDefault,omitempty"`
+
 	// LastOrdinal is the highest member number that was assigned. Numbers are never reused.
 	// +optional
 	LastOrdinal int64 `json:"lastOrdinal,omitempty"`

@@ -51,7 +51,8 @@ var Checks = []Check{
 		"See what can be restored: `kubectl etcd archive CLUSTER`", archiveGaps},
 	{"OperatorDisabled", Warning, "Remove the annotation `etcd-operator.cozystack.io/reconcile`.", operatorDisabled},
 	{"ManualReplacement", Warning, "Set `memberReplacement.mode` to `Automatic`, or watch the condition `Stalled`.", manualReplacement},
-	{"NoRoomToHeal", Warning, "Raise the ResourceQuota. The operator needs one more Pod and volume to replace a member.", noRoomToHeal},
+	{"NoRoomToHeal", Warning, "Raise the ResourceQuota. The operator needs one more Pod, volume and certificate to replace a member.",
+		noRoomToHeal},
 	{"DataUnclear", Warning, "Members may have different data. Compare them now: `kubectl etcd verify CLUSTER`. " +
 		"The warning stays until the operator's next comparison.", dataUnclear},
 	{"QuotaNearVolume", Warning, "Lower `options.quotaBackendBytes`, or enlarge `storage.size`.", quotaNearVolume},
@@ -87,7 +88,8 @@ var Checks = []Check{
 	{"ProtectionPending", Warning, "See what the conditions `TLSReady` and `AuthReady` wait for: `kubectl etcd explain CLUSTER`",
 		protectionPending},
 	{"PlainClients", Warning, "Set `tls.client` without `acceptPlaintext`. Anyone on the network can read and change the data.", plainClients},
-	{"PlainPeers", Warning, "Set `tls.peer`. Anyone on the network can read and change the data.", plainPeers},
+	{"PlainPeers", Warning, "Set `tls.peer`, and remove `tls.plaintextPeers`. Anyone on the network can read and change the data.",
+		plainPeers},
 	{"NoAuthentication", Warning, "Require client certificates, or turn on `auth`. Both need `tls.client`.", noAuthentication},
 
 	{"NoReadySpare", Advice, "A spare needs a node without a voter. Until it is ready, replacing a lost voter takes minutes.", noReadySpare},

@@ -228,7 +228,16 @@ func memberQuotaUsage(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 		needs["count/persistentvolumeclaims"] = one
 		needs["requests.storage"] = resource.NewVolumeSize(c)
 	}
-	pod := resource.Pod(resource.Member(c, resource.MemberIntent{}), resource.PodIntent{})
+	member := resource.Member(c, resource.MemberIntent{})
+	var secrets int64
+	for _, plane := range []resource.Plane{resource.ClientPlane, resource.PeerPlane} {
+		if _, secured := resource.MemberTrust(member, plane); secured {
+			secrets++
+		}
+	}
+	needs["secrets"] = *apiresource.NewQuantity(secrets, apiresource.DecimalSI)
+	needs["count/secrets"] = needs["secrets"]
+	pod := resource.Pod(member, resource.PodIntent{})
 	etcd := pod.Spec.Containers[0].Resources
 	for name, limit := range etcd.Limits {
 		needs["limits."+name] = limit

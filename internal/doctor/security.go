@@ -75,15 +75,12 @@ func (s *Subject) planes() [2]plane {
 		client.status = status.Client
 		peer.status = status.Peer
 	}
-	if s.Cluster.Spec.TLS == nil {
-		return [2]plane{client, peer}
-	}
-	if source := s.Cluster.Spec.TLS.Client; source != nil && source.Auto != nil {
+	if source := ptr.Deref(s.Cluster.Spec.TLS, v1alpha2.EtcdClusterTLS{}).Client; source != nil && source.Auto != nil {
 		client.renewAuto(source.Auto.AutoCertificates)
 	} else if source != nil && source.CertManager != nil {
 		client.renewByCertManager(source.CertManager.CertManagerCertificates)
 	}
-	if source := s.Cluster.Spec.TLS.Peer; source != nil && source.Auto != nil {
+	if source := resource.PeerTLSOf(s.Cluster); source != nil && source.Auto != nil {
 		peer.renewAuto(source.Auto.AutoCertificates)
 	} else if source != nil && source.CertManager != nil {
 		peer.renewByCertManager(source.CertManager.CertManagerCertificates)
@@ -142,10 +139,17 @@ func plainClients(s *Subject) string {
 }
 
 func plainPeers(s *Subject) string {
-	if wanted, _ := resource.WantsTLS(s.Cluster, resource.PeerPlane); !wanted && s.PlannerInput.Want != 1 {
-		return "members connect to each other without TLS"
+	c := s.Cluster
+	awaitsDefault := !resource.HasBootstrapStarted(c) && len(s.PlannerInput.Members) == 0 && c.Spec.Join == nil
+	switch {
+	case resource.PeerTLSOf(c) != nil, s.PlannerInput.Want == 1:
+		return ""
+	case resource.WantsPlaintextPeers(c):
+		return "members connect to each other without TLS, because tls.plaintextPeers is set"
+	case awaitsDefault:
+		return ""
 	}
-	return ""
+	return "members connect to each other without TLS"
 }
 
 func noAuthentication(s *Subject) string {

@@ -38,7 +38,7 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 		CopiedVolumes:    s.CopiedVolumes,
 		Origin:           s.buildOrigin(),
 		LegacyAdoption:   s.buildLegacyAdoption(now),
-		TrustUnknown:     s.Cluster.Status.ClusterID == "" && len(s.Members) == 0 && !resource.HasReachedTLSStage(s.Cluster),
+		TrustUnknown:     s.isTrustUnknown(),
 		RootUnprepared:   s.isRootUnprepared(),
 		LacksMutualTrust: lacksMutualTrust(s.Cluster),
 		Restore:          s.restoreSource,

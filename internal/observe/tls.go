@@ -34,6 +34,29 @@ func (o *Observer) readTLS(ctx context.Context, from client.Reader, s *State) {
 	s.ClientTLS, s.tlsError = o.clientTLS(ctx, from, s, bundle, mutual)
 }
 
+// isTrustUnknown reports whether status.tls does not say yet how members have to start: before the first ones exist, and after a loss of
+// the status. Members that have certificates would then restart without them.
+func (s *State) isTrustUnknown() bool {
+	c := s.Cluster
+	if c.Status.ClusterID == "" {
+		return len(s.Members) == 0 && !resource.HasReachedTLSStage(c)
+	}
+	isUnrecorded := func(p resource.Plane) bool {
+		wanted, _ := resource.WantsTLS(c, p)
+		return wanted && resource.StageOf(c, p) == v1alpha2.TLSPlain && s.HasCertificates(p)
+	}
+	mayBeLost := c.Status.Template == nil && !resource.IsJoining(c) // the stage cannot change during a join
+	return mayBeLost && (isUnrecorded(resource.ClientPlane) || isUnrecorded(resource.PeerPlane))
+}
+
+// HasCertificates reports whether a member starts with a certificate on a plane.
+func (s *State) HasCertificates(p resource.Plane) bool {
+	return slices.ContainsFunc(s.Members, func(m *Member) bool {
+		_, secured := resource.MemberTrust(m.Object, p)
+		return secured
+	})
+}
+
 // findMissingCertificates finds members whose next Pod needs a certificate that was deleted. It checks only during a change of
 // certificates, because all of them exist while their phase is Settled.
 func (o *Observer) findMissingCertificates(ctx context.Context, s *State) {

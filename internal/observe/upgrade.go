@@ -193,19 +193,15 @@ func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 // expiringCertificates returns a message if server or peer certificates may expire while members are restarted.
 func (s *State) expiringCertificates(now time.Time) string {
 	tls := s.Cluster.Status.TLS
-	wanted := s.Cluster.Spec.TLS
-	if wanted == nil {
-		return ""
-	}
 	var client, peer *v1alpha2.PlaneTLSStatus
 	if tls != nil {
 		client = tls.Client
 		peer = tls.Peer
 	}
-	if wanted.Client != nil && expiresSoon(client, now) {
+	if wanted, _ := resource.WantsTLS(s.Cluster, resource.ClientPlane); wanted && expiresSoon(client, now) {
 		return "the members' server certificates expire within an hour or at an unknown time: see the condition TLSReady"
 	}
-	if wanted.Peer != nil && expiresSoon(peer, now) {
+	if resource.PeerTLSOf(s.Cluster) != nil && expiresSoon(peer, now) {
 		return "the members' peer certificates expire within an hour or at an unknown time: see the condition TLSReady"
 	}
 	return ""

@@ -60,7 +60,7 @@ type Cluster struct {
 	Remediations []Attempt // the last attempt of each kind of remediation
 	LimitsHash   string    // hash of the members' names, CPU, memory, quota and volume size; see isWorthAnotherTry
 
-	TrustUnknown     bool // spec.tls asks for certificates, and the CAs that the first members have to trust are not known yet
+	TrustUnknown     bool // members need certificates, and the status of a new cluster, or a lost one, does not have their CAs yet
 	RootUnprepared   bool // the first members have to start with authentication on, and root's credentials are not recorded yet
 	LacksMutualTrust bool // members do not accept each other's certificates until they restart
 

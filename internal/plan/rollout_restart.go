@@ -47,7 +47,7 @@ func awaitTrustedCAs(c Cluster) (Decision, bool) {
 	if c.TLSProblem != "" {
 		cause = ": " + c.TLSProblem
 	}
-	return waitFor(reasons.AwaitingCertificates, "waiting for the certificates of spec.tls"+cause, progress.RepairDelay)
+	return waitFor(reasons.AwaitingCertificates, "waiting for the members' certificates"+cause, progress.RepairDelay)
 }
 
 // hasWrongTemplate reports whether m has settings that Kubernetes refuses, or that were rolled back before it restarted with them.

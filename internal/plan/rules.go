@@ -54,7 +54,7 @@ var formingRules = []rule{
 		doc: "Founding the cluster: the names of the initial members are recorded before the first one is created. " +
 			"None is created if there are members or volumes that the status does not record."},
 	{name: "secure", decide: awaitTrustedCAs, blocks: allWork, join: alsoInJoin,
-		doc: "TLS first: a new cluster gets no member until the CAs that members must trust are known."},
+		doc: "TLS first: no member is created or restarted until the status has the CAs that members must trust."},
 	{name: "enter", decide: enterCluster, does: repairs, blocks: allWork, join: onlyInJoin,
 		doc: "With spec.join, no cluster is bootstrapped. The external cluster is validated, and recorded with its members."},
 	{name: "protect", decide: awaitProtection, blocks: allWork,

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -50,11 +51,8 @@ func PasswordSecrets(c *v1alpha2.EtcdCluster) (names []string) {
 
 // certificateSecrets returns the TLS Secrets that cannot be reissued transparently: those that users provide, and the operator's CAs.
 func certificateSecrets(c *v1alpha2.EtcdCluster) (names []string) {
-	if c.Spec.TLS == nil {
-		return nil
-	}
 	var refs []*corev1.LocalObjectReference
-	if client := c.Spec.TLS.Client; client != nil {
+	if client := ptr.Deref(c.Spec.TLS, v1alpha2.EtcdClusterTLS{}).Client; client != nil {
 		refs = append(refs, client.ServerSecretRef, client.OperatorClientSecretRef)
 		if client.AdditionalCASecretRef != nil {
 			names = append(names, client.AdditionalCASecretRef.Name)
@@ -63,7 +61,7 @@ func certificateSecrets(c *v1alpha2.EtcdCluster) (names []string) {
 			names = append(names, CASecretName(c.Name, ClientPlane))
 		}
 	}
-	if peer := c.Spec.TLS.Peer; peer != nil {
+	if peer := PeerTLSOf(c); peer != nil {
 		refs = append(refs, peer.SecretRef)
 		if peer.Auto != nil {
 			names = append(names, CASecretName(c.Name, PeerPlane))

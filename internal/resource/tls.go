@@ -62,16 +62,15 @@ func OperatorClientName(cluster string) string { return cluster + "-operator-tls
 // certificate. The Certificates and Secrets of cert-manager for the members are named LeafName(cluster, plane).
 func IssuedClientName(cluster string) string { return cluster + "-operator-client-tls" }
 
-// WantsTLS reports whether the spec asks for TLS on a plane, and whether clients have to present a certificate there,
+// WantsTLS reports whether a cluster should use TLS on a plane, and whether clients have to present a certificate there,
 // too.
 func WantsTLS(c *v1alpha2.EtcdCluster, p Plane) (wanted, mutual bool) {
 	tls := c.Spec.TLS
 	switch {
-	case tls == nil:
-		return false, false
 	case p == PeerPlane:
-		return tls.Peer != nil, tls.Peer != nil
-	case tls.Client == nil:
+		wanted = PeerTLSOf(c) != nil
+		return wanted, wanted
+	case tls == nil || tls.Client == nil:
 		return false, false
 	case tls.Client.Auto != nil:
 		return true, tls.Client.Auto.ClientAuthentication != v1alpha2.ClientAuthenticationNone

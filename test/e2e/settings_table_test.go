@@ -197,6 +197,7 @@ var fieldTests = map[string]fieldTest{
 	"tls.client.auto.clientAuthentication":                 {test: "TestCertificateSettingsAreApplied"},
 	"tls.client.auto.certificateDuration":                  {test: "TestCertificateSettingsAreApplied"},
 	"tls.client.auto.caDuration":                           {test: "TestCertificateSettingsAreApplied"},
+	"tls.plaintextPeers":                                   {test: "TestTLSIsTurnedOnAndOffUnderLoad"},
 	"tls.peer.secretRef":                                   {test: "TestUserCertificatesAreCheckedRenewedAndReplacedUnderLoad"},
 	"tls.peer.certManager.issuerRef.name":                  {test: "TestClusterFormsOnceCertManagerIsInstalledAndRenewsWithoutARestart"},
 	"tls.peer.certManager.issuerRef.kind":                  {test: "TestClusterFormsOnceCertManagerIsInstalledAndRenewsWithoutARestart"},

@@ -17,6 +17,7 @@ var suites = map[string][]string{
 		"TestMinorVersionIsUpgraded",
 		"TestNewClusterServesAndReportsReady",
 		"TestOperatorCanBeKilledBetweenTwoSteps",
+		"TestPeerPortNeedsACertificateByDefault",
 		"TestScaleAndPauseLoseNoWrite",
 	},
 	"life": {

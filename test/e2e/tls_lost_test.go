@@ -97,7 +97,6 @@ func TestDeletedEtcdMembersReturnWhilePeerTLSChanges(t *testing.T) {
 	peerTLS := func(o *v1alpha2.EtcdCluster) {
 		o.Spec.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}
 	}
-	noTLS := func(o *v1alpha2.EtcdCluster) { o.Spec.TLS = nil }
 	w := newBusyCluster(t, 3, peerTLS)
 	before := w.identity()
 	w.awaitAdopted(before, w.loseMembersWith(3, func() { w.change(noTLS) }))

@@ -96,6 +96,7 @@ func (m tlsCase) configure(o *v1alpha2.EtcdCluster) {
 	switch m.planes {
 	case "client":
 		tls.Peer = nil
+		tls.PlaintextPeers = true
 	case "peer":
 		tls.Client = nil
 	}

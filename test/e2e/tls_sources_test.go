@@ -81,7 +81,7 @@ func TestCertificateSourcesChangeUnderLoad(t *testing.T) {
 		})
 	}
 	w.moveLoad(false)
-	w.change(func(o *v1alpha2.EtcdCluster) { o.Spec.TLS = nil })
+	w.change(noTLS)
 	w.await("status no longer mentions TLS", func() { w.Expect(w.get().Status.TLS).To(gomega.BeNil()) })
 	w.awaitReady(3)
 	w.Expect(w.identity()).To(gomega.Equal(before))
@@ -92,10 +92,10 @@ func TestCertificateSourcesChangeUnderLoad(t *testing.T) {
 // contains the old peer URLs when they resume.
 func TestTLSChangedDuringAPauseIsAppliedAfterResuming(t *testing.T) {
 	parallel(t, 3)
-	c := newCluster(t)
+	c := newCluster(t, noTLS)
 	c.awaitReady(3)
 	before := c.identity()
-	for _, set := range []option{autoTLS, func(o *v1alpha2.EtcdCluster) { o.Spec.TLS = nil }} {
+	for _, set := range []option{autoTLS, noTLS} {
 		c.scale(0)
 		c.await("all Pods of the paused cluster are gone", func() { c.Expect(c.pods()).To(gomega.BeEmpty()) })
 		c.change(set)
@@ -105,7 +105,7 @@ func TestTLSChangedDuringAPauseIsAppliedAfterResuming(t *testing.T) {
 		c.scale(3)
 		w := &busyCluster{cluster: c}
 		wanted := v1alpha2.TLSPlain
-		if c.get().Spec.TLS != nil {
+		if c.get().Spec.TLS.Peer != nil {
 			wanted = v1alpha2.TLSSecured
 		}
 		w.await("TLS for peers is "+string(wanted), func() {

@@ -31,6 +31,9 @@ func autoTLS(o *v1alpha2.EtcdCluster) {
 	}
 }
 
+// noTLS turns TLS off for clients and peers.
+func noTLS(o *v1alpha2.EtcdCluster) { o.Spec.TLS = &v1alpha2.EtcdClusterTLS{PlaintextPeers: true} }
+
 // TestClusterWithItsOwnCAServesOnlyTrustedClients verifies that untrusted clients are refused. Then it scales, damages,
 // pauses and resumes the cluster.
 func TestClusterWithItsOwnCAServesOnlyTrustedClients(t *testing.T) {

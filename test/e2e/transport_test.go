@@ -15,7 +15,7 @@ import (
 // the documentation describes.
 func TestTLSIsTurnedOnAndOffUnderLoad(t *testing.T) {
 	parallel(t, 3)
-	w := newBusyCluster(t, 3)
+	w := newBusyCluster(t, 3, noTLS)
 	before := w.identity()
 
 	w.change(func(o *v1alpha2.EtcdCluster) {
@@ -31,7 +31,7 @@ func TestTLSIsTurnedOnAndOffUnderLoad(t *testing.T) {
 
 	w.setAcceptPlaintext(true)
 	w.moveLoad(false)
-	w.change(func(o *v1alpha2.EtcdCluster) { o.Spec.TLS = nil })
+	w.change(noTLS)
 	w.await("status no longer mentions TLS", func() { w.Expect(w.get().Status.TLS).To(gomega.BeNil()) })
 	w.awaitReady(3)
 	w.Expect(w.identity()).To(gomega.Equal(before))
@@ -57,11 +57,11 @@ func TestTLSAndAuthenticationChangeInOneEdit(t *testing.T) {
 	w.moveLoad(true)
 
 	w.change(func(o *v1alpha2.EtcdCluster) { o.Spec.TLS, o.Spec.Auth = nil, nil })
-	w.await("status mentions neither authentication nor TLS", func() {
+	w.await("status mentions neither authentication nor TLS for clients", func() {
 		w.Expect(w.get().Status.AuthEnabled).To(gomega.BeFalse())
-		w.Expect(w.get().Status.TLS).To(gomega.BeNil())
+		w.Expect(w.get().Status.TLS.Client).To(gomega.BeNil())
 	})
-	w.awaitReady(3)
+	w.awaitTLSStages(v1alpha2.TLSPlain, v1alpha2.TLSSecured)
 	w.moveLoad(false)
 	w.Expect(w.identity()).To(gomega.Equal(before))
 	w.stopAndVerify(w.load)

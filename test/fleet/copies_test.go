@@ -78,7 +78,7 @@ func (w *world) identity(n int, uid types.UID) (texts []string) {
 	var ids []uint64
 	for ordinal := range int64(replicas) {
 		name := resource.MemberName(key.Name, uid, ordinal+1)
-		url := resource.PeerURL(name, key.Name, key.Namespace, w.has("tls"))
+		url := resource.PeerURL(name, key.Name, key.Namespace, true)
 		ids = append(ids, etcd.InitialMemberID(resource.ClusterToken(key.Namespace, key.Name, uid), url))
 		texts = append(texts, name, observe.FormatID(ids[ordinal]))
 	}

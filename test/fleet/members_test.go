@@ -64,7 +64,7 @@ func serveMembers(w *world) *members {
 	}
 	for port, secret := range map[int]string{resource.ClientPort: "-server-tls", resource.PeerPort: "-peer-tls"} {
 		own := slices.Clone(options)
-		if w.has("tls") {
+		if w.has("tls") || port == resource.PeerPort {
 			own = append(own, grpc.Creds(credentials.NewTLS(&tls.Config{
 				ClientAuth: tls.RequestClientCert, GetCertificate: all.certificateFrom(secret),
 			})))

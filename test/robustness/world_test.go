@@ -3,6 +3,7 @@
 package robustness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -107,6 +108,8 @@ func (w *world) createCluster() error {
 	if w.cfg.Has(features.Spare) {
 		c.Spec.MemberReplacement.SpareGracePeriodSeconds = new(int32(longGrace))
 	}
+	c.Spec.TLS = cmp.Or(c.Spec.TLS, &v1alpha2.EtcdClusterTLS{PlaintextPeers: true})
+	c.Spec.TLS.Peer = nil // with the feature, peers get TLS by default
 	if w.cfg.Has(features.TLS) {
 		if err := w.addClients(&c.Spec); err != nil {
 			return err

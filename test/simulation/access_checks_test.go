@@ -13,12 +13,15 @@ import (
 )
 
 func describeAccess(s *v1alpha2.EtcdClusterSpec) string {
-	text := "no TLS"
+	text := "no spec.tls"
 	if tls := s.TLS; tls != nil {
 		text = ""
 		if c := tls.Client; c != nil {
 			mutual := c.Auto != nil && c.Auto.ClientAuthentication == "" || c.OperatorClientSecretRef != nil
 			text += fmt.Sprintf("client certificates: auto %t, mutual TLS %t, plaintext %t; ", c.Auto != nil, mutual, c.AcceptPlaintext)
+		}
+		if tls.PlaintextPeers {
+			text += "plaintext peers; "
 		}
 		if tls.Peer != nil {
 			text += fmt.Sprintf("peer certificates: auto %t; ", tls.Peer.Auto != nil)
@@ -37,8 +40,10 @@ func (h *history) isSettled() bool {
 		is := meta.FindStatusCondition(c.Status.Conditions, condition)
 		return is == nil && !wanted || is != nil && is.Status == metav1.ConditionTrue && is.ObservedGeneration == c.Generation
 	}
+	hasClientTLS, _ := resource.WantsTLS(c, resource.ClientPlane)
+	hasTLS := hasClientTLS || resource.PeerTLSOf(c) != nil
 	return h.isRecovered() && h.tls.isIdle() && h.countServing() == len(h.stayingVoters()) &&
-		isTrue(v1alpha2.ConditionTLSReady, c.Spec.TLS != nil) && isTrue(v1alpha2.ConditionAuthReady, c.Spec.Auth != nil)
+		isTrue(v1alpha2.ConditionTLSReady, hasTLS) && isTrue(v1alpha2.ConditionAuthReady, c.Spec.Auth != nil)
 }
 
 // verifyAccess requires that each member has the TLS settings of the spec, and accepts exactly the logins that the spec permits.

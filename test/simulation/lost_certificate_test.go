@@ -100,7 +100,7 @@ func TestTLSIsTurnedOffWithoutTheCertificateOfTheOperator(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, uint64(turns))
 			u := w.createWithTLS(&v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}})
-			w.change(func(s *v1alpha2.EtcdClusterSpec) { s.TLS = nil })
+			w.change(func(s *v1alpha2.EtcdClusterSpec) { s.TLS = noTLS() })
 			u.deleteSecret(resource.CASecretName(demo.Name, resource.ClientPlane))
 			w.runTurns(turns)
 			u.deleteSecret(resource.OperatorClientName(demo.Name))
@@ -137,7 +137,7 @@ func TestLostMemberIsReplacedAlthoughTheCAWentWithPeerTLS(t *testing.T) {
 	x.allowTLS()
 	x.startThree(autoTLS)
 	x.loseVolumeOf(x.follower())
-	x.change(func(s *clusterSpec) { s.TLS.Peer = nil })
+	x.change(func(s *clusterSpec) { s.TLS.Peer, s.TLS.PlaintextPeers = nil, true })
 	x.user.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
 	x.expectWithin(repairBound, "TLS is off among three members", func() bool {
 		return x.ready() && x.threeServe() && x.status().TLS.Peer == nil

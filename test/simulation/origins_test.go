@@ -90,7 +90,7 @@ func (r *randomHistory) beginInherited(size int32, disturb func([]event)) {
 func (r *randomHistory) beginStandby(size int32, disturb func([]event)) {
 	r.createStandby(size)
 	disturb([]event{r.deletePodOf, r.failWrite, r.restartOperator, r.advanceOneHour, r.changeSettings})
-	if r.tls != nil {
+	if r.set.Has(features.TLS) {
 		r.outliveCA()
 	}
 	r.promote()
@@ -104,7 +104,7 @@ func (r *randomHistory) createStandby(size int32) {
 		s.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Source: archive, Until: &v1alpha2.ArchiveTarget{}}}
 	})
 	r.turnOn(r.set)
-	if r.tls != nil {
+	if r.set.Has(features.TLS) {
 		r.change(func(s *clusterSpec) {
 			s.TLS.Client.Auto.CADuration, s.TLS.Client.Auto.CertificateDuration = days(90), days(30)
 			s.TLS.Peer.Auto.CADuration, s.TLS.Peer.Auto.CertificateDuration = days(90), days(30)

@@ -79,6 +79,7 @@ func (w *world) join(o outside, stage v1alpha2.JoinStage) {
 	w.create(3, "")
 	w.change(func(s *v1alpha2.EtcdClusterSpec) {
 		s.Storage.Size = resource.MustParse("8Gi")
+		s.TLS = nil
 		s.Join = &v1alpha2.JoinSpec{Endpoints: []string{o.args(0).ClientURL}, ClusterID: observe.FormatID(id), Stage: stage}
 	})
 }

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -81,9 +82,11 @@ func (x *mixed) requirePeerCertificates() {
 	}
 }
 
+// accessOf sets TLS and authentication. Without tls.peer, it turns TLS between members off.
 func accessOf(from clusterSpec) func(*clusterSpec) {
 	return func(s *clusterSpec) {
-		s.TLS = from.TLS.DeepCopy()
+		s.TLS = cmp.Or(from.TLS.DeepCopy(), noTLS())
+		s.TLS.PlaintextPeers = s.TLS.Peer == nil
 		s.Auth = from.Auth.DeepCopy()
 	}
 }

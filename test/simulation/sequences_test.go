@@ -375,8 +375,8 @@ func TestSingleMemberGrowsWhilePeerTLSChanges(t *testing.T) {
 	for turns := 0; turns < 30; turns += 4 {
 		w := newWorld(t, uint64(turns))
 		w.simulateTLS()
-		w.createAndSettle(1, "")
-		for _, wanted := range []*v1alpha2.EtcdClusterTLS{{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}, nil} {
+		w.createWithPlaintextPeers(1)
+		for _, wanted := range []*v1alpha2.EtcdClusterTLS{{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}, noTLS()} {
 			w.change(func(s *v1alpha2.EtcdClusterSpec) { s.TLS = wanted })
 			for range turns {
 				w.turn()

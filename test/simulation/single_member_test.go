@@ -25,7 +25,7 @@ func TestAMemberJoinsTheOnlyVoterWhilePeerTLSChanges(t *testing.T) {
 				w := newWorld(t, uint64(turns+1))
 				w.simulateTLS()
 				w.addNodes()
-				w.createAndSettle(1, "")
+				w.createWithPlaintextPeers(1)
 				w.change(func(s *v1alpha2.EtcdClusterSpec) {
 					s.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}
 				})
@@ -46,7 +46,7 @@ func TestAMemberJoinsTheOnlyVoterWhilePeerTLSChanges(t *testing.T) {
 func TestSingleMemberIsReplacedWhilePeerTLSChanges(t *testing.T) {
 	w := newWorld(t, 1)
 	w.simulateTLS()
-	w.createAndSettle(1, "")
+	w.createWithPlaintextPeers(1)
 	w.change(func(s *v1alpha2.EtcdClusterSpec) {
 		s.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}
 	})

@@ -89,6 +89,7 @@ var specChanges = []specChange{
 		`tls: {client: {additionalCASecretRef: {name: theirs, key: ca.crt}}}`,
 		`tls: {client: {auto: {certificateDuration: 1000h, caDuration: 9000h}}, peer: {auto: {certificateDuration: 1000h, caDuration: 9000h}}}`,
 		`tls: {peer: {auto: null, secretRef: {name: theirs-peer}}}`,
+		`tls: {peer: null, plaintextPeers: true}`,
 	}},
 	{base: issuedTLS, at: "tls.client.certManager", patches: []string{
 		`serverIssuerRef: ` + otherIssuer,

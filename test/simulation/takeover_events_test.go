@@ -116,12 +116,13 @@ func TestSelfSignedMembersGoOnUntilTheyGetCertificates(t *testing.T) {
 		s.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}
 	})
 	w.waitFor("the members have certificates", stageIs(v1alpha2.TLSSecured))
-	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.TLS = nil })
+	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.TLS = noTLS() })
 	w.waitFor("the members use no TLS", stageIs(v1alpha2.TLSPlain))
 	w.verify()
 }
 
 func (w *world) signOwnCertificates() {
+	w.forgetPeerDefault()
 	c := w.cluster()
 	c.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSelfSigned}}
 	w.must(w.store.Status().Update(w.t.Context(), c))

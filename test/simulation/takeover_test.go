@@ -22,6 +22,7 @@ const inheritedFinalizer = "etcd-operator.cozystack.io/member-cleanup"
 func inheritCluster(w *world) {
 	ctx := context.Background()
 	w.recordIdentities()
+	w.forgetPeerDefault()
 	c := w.cluster()
 	c.Status = v1alpha2.EtcdClusterStatus{
 		ClusterID: c.Status.ClusterID, ClusterToken: c.Status.ClusterToken, ReadyMembers: c.Status.ReadyMembers,

@@ -132,13 +132,15 @@ func (p *user) randomTLS(client bool) *v1alpha2.EtcdClusterTLS {
 	if tls.Client != nil {
 		tls.Client.AcceptPlaintext = p.rng.IntN(4) == 0
 	}
-	switch p.rng.IntN(3) {
+	switch p.rng.IntN(4) {
 	case 0:
 		tls.Peer = &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{AutoCertificates: lives}}
 	case 1:
 		tls.Peer = &v1alpha2.PeerTLS{SecretRef: secretRef("theirs-peer")}
+	case 2:
+		tls.PlaintextPeers = true
 	}
-	if tls.Client == nil && tls.Peer == nil {
+	if *tls == (v1alpha2.EtcdClusterTLS{}) {
 		return nil
 	}
 	return tls

@@ -116,8 +116,8 @@ func TestTheCommandSuggestedAfterAFailedVerificationWorks(t *testing.T) {
 		args, says         string // of the refused command, and in the output of the suggested one
 	}{
 		"its cluster exists":   {v1alpha2.SnapshotLocation{S3: private}, "default", "demo", "--from now", "is copied from demo"},
-		"its cluster is gone":  {v1alpha2.SnapshotLocation{S3: amazon}, "default", "gone", "--from now", "version: 3.7.4"},
-		"in another namespace": {v1alpha2.SnapshotLocation{S3: private}, "prod", "demo", "--from prod/now", "version: 3.7.4"},
+		"its cluster is gone":  {v1alpha2.SnapshotLocation{S3: amazon}, "default", "gone", "--from now", "version: 3.7.5"},
+		"in another namespace": {v1alpha2.SnapshotLocation{S3: private}, "prod", "demo", "--from prod/now", "version: 3.7.5"},
 		"with --version":       {v1alpha2.SnapshotLocation{S3: hosted}, "default", "gone", "--from now --version 3.7.3", "version: 3.7.3"},
 		"with --like":          {v1alpha2.SnapshotLocation{PVC: volume}, "default", "gone", "--from now --like demo", "copied from demo"},
 	} {

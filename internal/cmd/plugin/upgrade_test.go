@@ -23,11 +23,11 @@ import (
 // patch before 3.7. "refused" skips a minor version. "back" cancels an upgrade that has not begun. "waiting" has a learner that still
 // catches up.
 func TestUpgradeShowsAPlan(t *testing.T) {
-	up := []string{"upgrade", "demo", "--to", "3.7.4", "--plan"}
+	up := []string{"upgrade", "demo", "--to", "3.7.5", "--plan"}
 	byHand, cancelled := demoState(1), demoState(3)
 	old := demoState(3)
 	setVersion(old, "3.6.8")
-	byHand.Cluster.Spec.UpdateStrategy.Type, cancelled.Cluster.Spec.Version = v1alpha2.UpdateOnDelete, "3.7.4"
+	byHand.Cluster.Spec.UpdateStrategy.Type, cancelled.Cluster.Spec.Version = v1alpha2.UpdateOnDelete, "3.7.5"
 	for name, c := range map[string]struct {
 		state *observe.State
 		args  []string

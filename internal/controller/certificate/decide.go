@@ -54,7 +54,7 @@ func (p *plane) decide() {
 	lacksCertificate := func(m trust.Member) bool { return m.SecretLost && len(m.Offers) == 0 }
 	disablesPeerTLS := p.kind == resource.PeerPlane && !p.enabled // disabling client TLS takes one restart, which needs no certificate
 	if disablesPeerTLS && slices.ContainsFunc(p.trustInput.Members, lacksCertificate) {
-		p.decision.Message += "; set spec.tls.peer again until all members are ready"
+		p.decision.Message += "; set spec.tls.peer again, without spec.tls.plaintextPeers, until all members are ready"
 	}
 }
 

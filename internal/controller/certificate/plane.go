@@ -18,7 +18,7 @@ type plane struct {
 	*clusterState
 	kind resource.Plane
 
-	// enabled is true if the spec enables TLS on this plane. If it is false, members may still use TLS here until they restart.
+	// enabled is true if members should use TLS on this plane. If it is false, members may still use TLS here until they restart.
 	enabled bool
 	// mutual is true if the spec also requires a certificate from the side that connects. Peers with TLS always need one.
 	mutual bool

@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // DefaultGrace is how long clients have to load new CAs and certificates. Kubelets update mounted Secrets and ConfigMaps within two
@@ -183,7 +184,7 @@ func (r *Reconciler) finishReconcile(
 		step = nil
 	}
 	if kube.IsBlocked(stepErr) || errors.As(stepErr, new(*rejection)) {
-		problems = []problem{{v1alpha2.ReasonCertificatePending, stepErr.Error()}}
+		problems = []problem{{v1alpha2.ReasonCertificatePending, stepErr.Error() + s.defaultPeerTLSAdvice()}}
 	}
 	problems = append(problems, s.applicationProblems()...)
 	r.updateMetrics(s, planes)
@@ -196,6 +197,16 @@ func (r *Reconciler) finishReconcile(
 	}
 	hasProblem := len(problems) > 0
 	return reconcile.Result{RequeueAfter: requeueAfter(planes, hasProblem)}, nil
+}
+
+// defaultPeerTLSAdvice returns a suffix for a refusal that blocks a new cluster. Its spec may not show why it needs certificates.
+func (s *clusterState) defaultPeerTLSAdvice() string {
+	c := s.cluster
+	isDefault := resource.PeerTLSOf(c) != nil && (c.Spec.TLS == nil || c.Spec.TLS.Peer == nil)
+	if !isDefault || !resource.IsFirstBootstrap(c) || resource.StageOf(c, resource.PeerPlane) != v1alpha2.TLSPlain {
+		return ""
+	}
+	return "; TLS between members needs a ConfigMap, a Secret for the CA and one for each member: allow them, or set spec.tls.plaintextPeers"
 }
 
 // requeueAfter returns the delay until the next reconcile if no watched object changes.

@@ -255,7 +255,7 @@ func TestUnneededObjectsAreDeleted(t *testing.T) {
 			t.Errorf("the wrong Secrets were deleted on the %s plane", kind)
 		}
 	}
-	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = nil })
+	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = &v1alpha2.EtcdClusterTLS{PlaintextPeers: true} })
 	w.settle()
 	if w.secret(resource.LeafName(w.memberNames()[1], resource.PeerPlane)) == nil || w.cluster().Status.TLS == nil {
 		t.Error("objects were deleted that members still use")

@@ -52,16 +52,16 @@ func (r *Reconciler) sourceFor(p *plane) certificateSource {
 }
 
 func (r *Reconciler) specSource(p *plane) certificateSource {
-	tls := p.cluster.Spec.TLS
+	tls, peer := p.cluster.Spec.TLS, resource.PeerTLSOf(p.cluster)
 	switch {
 	case !p.enabled:
 		return r.formerSource(p)
 	case p.kind == resource.ClientPlane && tls.Client.Auto != nil:
 		return r.autoSource(p, tls.Client.Auto.AutoCertificates)
-	case p.kind == resource.PeerPlane && tls.Peer.Auto != nil:
-		return r.autoSource(p, tls.Peer.Auto.AutoCertificates)
+	case p.kind == resource.PeerPlane && peer.Auto != nil:
+		return r.autoSource(p, peer.Auto.AutoCertificates)
 	case p.kind == resource.ClientPlane && tls.Client.ServerSecretRef != nil,
-		p.kind == resource.PeerPlane && tls.Peer.SecretRef != nil:
+		p.kind == resource.PeerPlane && peer.SecretRef != nil:
 		return secretSource(p)
 	case len(desiredCertificates(p.cluster, p.kind)) > 0:
 		return certManagerSource(p)

@@ -70,7 +70,7 @@ func TestMembersThatStillAcceptClientsWithoutTLSAreReported(t *testing.T) {
 func TestCertificatesAreRenewedUntilMembersStopUsingThem(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*v1alpha2.EtcdClusterTLS){
-		"TLS for peers is turned off":   func(tls *v1alpha2.EtcdClusterTLS) { tls.Peer = nil },
+		"TLS for peers is turned off":   func(tls *v1alpha2.EtcdClusterTLS) { tls.Peer, tls.PlaintextPeers = nil, true },
 		"TLS for clients is turned off": func(tls *v1alpha2.EtcdClusterTLS) { tls.Client = nil },
 		"client certificates are turned off": func(tls *v1alpha2.EtcdClusterTLS) {
 			tls.Client.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone

@@ -63,9 +63,9 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 		s.readCertificates(ctx, r.APIReader), s.readApplications(ctx, names, r.APIReader), s.readBalancer(ctx, from), s.readOrphans(ctx, from))
 }
 
-// isIdle reports whether there is nothing to do: the cluster is being deleted, or has neither spec.tls nor status.tls.
+// isIdle reports whether there is nothing to do: the cluster is being deleted, or neither has nor should have TLS.
 func (s *clusterState) isIdle() bool {
-	hasNoTLS := s.cluster.Spec.TLS == nil && s.cluster.Status.TLS == nil
+	hasNoTLS := s.cluster.Spec.TLS == nil && s.cluster.Status.TLS == nil && resource.PeerTLSOf(s.cluster) == nil
 	return hasNoTLS || !s.cluster.DeletionTimestamp.IsZero()
 }
 

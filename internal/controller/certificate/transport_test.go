@@ -16,7 +16,7 @@ func TestTLSIsTurnedOnAndOffOneMemberAtATime(t *testing.T) {
 	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = nil })
 	w.startMembers()
 	both := autoTLS(90*day, 900*day)
-	client := v1alpha2.EtcdClusterTLS{Client: both.Client.DeepCopy()}
+	client := v1alpha2.EtcdClusterTLS{Client: both.Client.DeepCopy(), PlaintextPeers: true}
 	noCertificates := *client.DeepCopy()
 	noCertificates.Client.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
 	withPlaintext := *noCertificates.DeepCopy()
@@ -37,7 +37,8 @@ func TestTLSIsTurnedOnAndOffOneMemberAtATime(t *testing.T) {
 		{"clients need TLS", &noCertificates, secured, off, 1},
 		{"clients need certificates", &client, mutual, off, 1},
 		{"peers on", &both, mutual, secured, 2},
-		{"clients and peers off", nil, off, off, 2},
+		{"tls.peer is removed", &v1alpha2.EtcdClusterTLS{Client: both.Client}, mutual, secured, 0},
+		{"clients and peers off", &v1alpha2.EtcdClusterTLS{PlaintextPeers: true}, off, off, 2},
 	} {
 		w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = phase.tls })
 		w.restarts = 0
@@ -52,7 +53,7 @@ func TestTLSIsTurnedOnAndOffOneMemberAtATime(t *testing.T) {
 		if got := resource.StageOf(c, resource.PeerPlane); got != phase.peer && (phase.peer != off || got != plain) {
 			t.Errorf("%s: peers are at %s", phase.name, got)
 		}
-		if phase.tls != nil {
+		if phase.client != off {
 			w.expectCondition(v1alpha2.ReasonCertificatesValid)
 		} else if c.Status.TLS != nil || len(c.Status.Conditions) > 0 {
 			t.Errorf("%s: left over: %+v", phase.name, c.Status)

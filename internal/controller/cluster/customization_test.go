@@ -12,7 +12,9 @@ import (
 
 func TestAClusterWithoutPermissionFormsWithoutItsImageAndSaysSo(t *testing.T) {
 	for allowed, want := range map[bool]string{false: "", true: "own"} {
-		c := etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Spec.ImageRepository = "own" })
+		c := etcdCluster(func(c *v1alpha2.EtcdCluster) {
+			c.Spec.ImageRepository, c.Spec.TLS = "own", &v1alpha2.EtcdClusterTLS{PlaintextPeers: true}
+		})
 		b := newTestReconciler(t, nil, []client.Object{c})
 		b.Observer.Cached, b.Observer.AllowCustomization = b.live, allowed
 		for range 12 {

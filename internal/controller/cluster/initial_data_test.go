@@ -130,6 +130,7 @@ func TestOrphanedMembersServeWhileTheNewClusterCannotStart(t *testing.T) {
 func TestNoMemberStartsIfTheCRDPrunesTheChosenData(t *testing.T) {
 	for _, prunes := range []bool{false, true} {
 		o := newOrphans()
+		o.cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{PlaintextPeers: true}
 		live := o.run(t, func(r kubetest.Request) error {
 			if c, ok := r.Object.(*v1alpha2.EtcdCluster); ok && prunes {
 				c.Status.FirstData = nil

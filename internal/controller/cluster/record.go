@@ -67,11 +67,12 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 	})
 }
 
-// setToken sets the cluster token. A cluster without a token and without members is new, so it also gets the current default topology
-// spread.
+// setToken sets the cluster token. A cluster without a token and without members is new, so it also gets the current defaults for the
+// topology spread and for TLS between members.
 func setToken(s *observe.State, st *v1alpha2.EtcdClusterStatus) {
 	if st.ClusterToken == "" && len(s.Members) == 0 {
 		st.SpreadWithNodeAffinity = true
+		st.PeerTLSByDefault = s.Cluster.Spec.Join == nil
 	}
 	st.ClusterToken = resource.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID)
 }
@@ -98,6 +99,7 @@ func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step p
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID = observe.FormatID(step.ClusterID)
+		keepPeerTLS(s, st) // with the ID, the stage of TLS can change again
 		st.RestoredFrom, st.Ancestors = s.RestoredFrom()
 		if st.Promotion == nil && s.WasStandby() { // the status was lost, or an older operator version began the promotion
 			st.Promotion = &v1alpha2.PromotionStatus{Time: metav1.NewTime(r.Now()), KeepsAccess: true}

@@ -74,6 +74,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.Replacements = recentReplacements(old.Replacements, observed, now)
 	st.ReadyMembers, st.UpdatedMembers, st.BrokenMembers = countMembers(observed)
 	clearOutdatedFailure(s.Cluster, &st)
+	keepPeerTLS(s, &st)
 	st.Autoscaling = autoscalingStatus(s, now)
 	st.OldestClusterVersion = observed.Versions.OldestSoFar()
 	if oldest := observed.Versions.OldestUsable(); oldest != (etcdversion.Version{}) {

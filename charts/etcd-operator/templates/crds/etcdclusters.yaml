@@ -2665,10 +2665,12 @@ spec:
                 description: TLS encrypts the connections of clients and between members.
                   Each can use your own Secrets, cert-manager, or a CA that the operator
                   creates for this cluster (auto). All of it can be changed on a running
-                  cluster.
+                  cluster. Unset means that clients use no TLS, and that the members
+                  of a new cluster use mutual TLS with each other.
                 properties:
                   client:
-                    description: Client is TLS between clients and members.
+                    description: Client is TLS between clients and members. Unset
+                      means no TLS.
                     properties:
                       acceptPlaintext:
                         description: 'AcceptPlaintext also lets clients connect without
@@ -2921,7 +2923,9 @@ spec:
                         != 'None')) || oldSelf.hasValue() && self == oldSelf.value()
                   peer:
                     description: Peer is TLS between members. Both sides always present
-                      certificates.
+                      certificates. Unset means auto for a new cluster that does not
+                      join another one, and for members that have certificates already.
+                      Other members stay as they are.
                     properties:
                       auto:
                         description: Auto lets the operator issue the certificates,
@@ -3076,7 +3080,16 @@ spec:
                       optionalOldSelf: true
                       rule: ([has(self.secretRef), has(self.certManager), has(self.auto)].filter(x,
                         x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
+                  plaintextPeers:
+                    description: PlaintextPeers turns TLS between members off. Anyone
+                      who reaches port 2380 can then read and change the data.
+                    type: boolean
                 type: object
+                x-kubernetes-validations:
+                - message: 'tls.plaintextPeers excludes tls.peer: remove one of them'
+                  optionalOldSelf: true
+                  rule: (!has(self.peer) || !has(self.plaintextPeers) || !self.plaintextPeers)
+                    || oldSelf.hasValue() && self == oldSelf.value()
               tolerations:
                 description: Tolerations let member Pods run on nodes with taints.
                   Startup check and snapshot Pods inherit them.
@@ -4518,6 +4531,12 @@ spec:
                     description: Version overrides an older patch in spec.version.
                     type: string
                 type: object
+              peerTLSByDefault:
+                description: PeerTLSByDefault is true if members use mutual TLS with
+                  each other even without spec.tls.peer, unless spec.tls.plaintextPeers
+                  is set. It is set when a new cluster bootstraps. Clusters that join
+                  or inherit members do not get it.
+                type: boolean
               promotion:
                 description: Promotion is set once a standby is promoted.
                 properties:
@@ -7170,11 +7189,11 @@ spec:
           rule: '!has(self.spec.headlessService) || self.spec.headlessService != self.metadata.name
             + ''-client'' || oldSelf.hasValue()'
         - fieldPath: .spec.tls
-          message: 'tls is empty, so nothing would be encrypted: set tls.client, tls.peer
+          message: 'tls is empty, so clients would use no TLS: set tls.client, tls.peer
             or both, or remove tls'
           optionalOldSelf: true
           rule: '!has(self.spec.tls) || has(self.spec.tls.client) || has(self.spec.tls.peer)
-            || oldSelf.hasValue()'
+            || has(self.spec.tls.plaintextPeers) || oldSelf.hasValue()'
         - fieldPath: .spec.storage.size
           message: 'storage.size is less than 1Mi: is the unit missing? For example
             8Gi'
