@@ -32,7 +32,7 @@ func TestNoCommandRestoresATimeWithoutAnArchiver(t *testing.T) {
 			s.Put("/app/config", "newer")
 			s.Put("/app/config", "newest")
 		})
-		contains(t, env.transcript(t, line+" --until 20m --yes"), "error: ", "does not cover that time", "a revision from 2 to 4")
+		contains(t, env.transcript(t, line+" --until 20m --yes --timeout 5s"), "error: ", "does not cover that time", "a revision from 2 to 4")
 		member.has(t, 0, "config=newest")
 	}
 }

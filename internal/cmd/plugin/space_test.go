@@ -207,7 +207,8 @@ func TestPreviewsSayWhatIsFreedAndWhoIsInterrupted(t *testing.T) {
 
 	env = testEnv{state: withoutOperator(env.state)}
 	env.state.Members[0].Probe.Status.DBSize = 200 * mib
-	if out := env.transcript(t, "defrag demo --dry-run"); strings.Count(out, "its clients wait") != 3 || strings.Contains(out, "frees little") {
+	out := env.transcript(t, "defrag demo --dry-run")
+	if strings.Count(out, "its clients wait") != 3 || strings.Contains(out, "frees little") {
 		t.Errorf("without the operator, nothing restarts:\n%s", out)
 	}
 }
