@@ -231,7 +231,7 @@ var risks = map[string]func(*Subject){
 	"Restarts":          func(s *Subject) { s.State.Members[2].Pod.Status.ContainerStatuses[0].RestartCount = 7 },
 	"FaultyVersion":     func(s *Subject) { s.Cluster.Status.Members[0].Version = "3.5.1" },
 	"PlainClients":      func(s *Subject) { s.Cluster.Spec.TLS.Client = nil },
-	"PlainPeers":        func(s *Subject) { s.Cluster.Spec.TLS.Peer = nil },
+	"PlainPeers":        func(s *Subject) { s.Cluster.Spec.TLS.Peer, s.Cluster.Status.ClusterID = nil, "c1" },
 	"ProtectionPending": func(s *Subject) { s.runWith("--listen-peer-urls=http://0.0.0.0:2380") },
 	"NoAuthentication": func(s *Subject) {
 		s.Cluster.Spec.TLS.Client.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone

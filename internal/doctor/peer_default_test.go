@@ -22,7 +22,7 @@ func TestPlainPeersFollowsTheDefault(t *testing.T) {
 	} {
 		s := healthy()
 		s.Cluster.Spec.TLS.Peer = nil
-		s.Cluster.Status.TLS = nil
+		s.Cluster.Status.TLS, s.Cluster.Status.ClusterID = nil, "c1"
 		c.change(s)
 		if got := plainPeers(s); (got != "") != c.warns {
 			t.Errorf("%s: %q", name, got)

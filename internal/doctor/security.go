@@ -139,15 +139,11 @@ func plainClients(s *Subject) string {
 }
 
 func plainPeers(s *Subject) string {
-	c := s.Cluster
-	awaitsDefault := !resource.HasBootstrapStarted(c) && len(s.PlannerInput.Members) == 0 && c.Spec.Join == nil
 	switch {
-	case resource.PeerTLSOf(c) != nil, s.PlannerInput.Want == 1:
+	case !resource.HasPlaintextPeers(s.Cluster), s.PlannerInput.Want == 1:
 		return ""
-	case resource.WantsPlaintextPeers(c):
+	case resource.WantsPlaintextPeers(s.Cluster):
 		return "members connect to each other without TLS, because tls.plaintextPeers is set"
-	case awaitsDefault:
-		return ""
 	}
 	return "members connect to each other without TLS"
 }

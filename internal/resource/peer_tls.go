@@ -20,3 +20,10 @@ func PeerTLSOf(c *v1alpha2.EtcdCluster) *v1alpha2.PeerTLS {
 func WantsPlaintextPeers(c *v1alpha2.EtcdCluster) bool {
 	return c.Spec.TLS != nil && c.Spec.TLS.PlaintextPeers
 }
+
+// HasPlaintextPeers reports whether members get no certificates for each other. Unlike PeerTLSOf, it foresees the default of a cluster that
+// has not begun its bootstrap.
+func HasPlaintextPeers(c *v1alpha2.EtcdCluster) bool {
+	getsDefault := !HasBootstrapStarted(c) && c.Spec.Join == nil && !WantsPlaintextPeers(c)
+	return PeerTLSOf(c) == nil && !getsDefault
+}

@@ -34,7 +34,7 @@ func TestRisksOfARecordedSpecAreNamedInEachOutput(t *testing.T) {
 		"clientService: {type: NodePort}":                         "clientService.type is NodePort",
 		"tls: {peer: {auto: {}}}":                                 "clients connect without TLS",
 		"tls: {client: {auto: {}, acceptPlaintext: true}}":        "clients need neither a password nor a certificate",
-		"tls: {client: {auto: {}}}":                               "members connect to each other without TLS",
+		"tls: {plaintextPeers: true}":                             "members connect to each other without TLS",
 		"tls: {client: {additionalCASecretRef: {name: s3}}}":      "the CAs in Secret s3",
 		"tls: {peer: {secretRef: {name: s3}}}":                    "certificates come from: tls.peer.secretRef",
 		"auth: {enabled: false}":                                  "authentication is off",
@@ -67,7 +67,7 @@ func TestAnArchiveWithoutASpecGetsWarningsToo(t *testing.T) {
 }
 
 func TestAClosedSpecAndACopiedOneGetNoWarning(t *testing.T) {
-	closed := recordedSpec(t, "{tls: {client: {auto: {}}, peer: {auto: {}}}, auth: {enabled: true}, networkPolicy: {}}")
+	closed := recordedSpec(t, "{tls: {client: {auto: {}}}, auth: {enabled: true}, networkPolicy: {}}")
 	for flags, spec := range map[string]*v1alpha2.EtcdClusterSpec{"--yes": closed, "--apply --like demo --timeline a1": nil} {
 		if out, _, err := restoreRecord(t, withRecord(t, "demo", spec), flags); err != nil || strings.Contains(out, "Warning") {
 			t.Errorf("%s: %v\n%s", flags, err, out)

@@ -47,7 +47,7 @@ func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 func TestRestoreSaysWhatAnotherSpecLeavesOpen(t *testing.T) {
 	for args, want := range map[string]string{
 		"copy --from now": "",
-		"copy --from pvc://backup/now.db --like demo":             "TLS for peers, a NetworkPolicy",
+		"copy --from pvc://backup/now.db --like demo":             "a NetworkPolicy",
 		"copy --from pvc://backup/now.db --version 3.7.4 --apply": "authentication, a NetworkPolicy",
 	} {
 		out, err := restoreEnv(nil).run(t, strings.Fields("restore "+args)...)

@@ -54,11 +54,10 @@ func (r *restoreOptions) noteMissingProtection(c *v1alpha2.EtcdCluster, model st
 		return
 	}
 	hasTLS, needsCertificates := resource.WantsTLS(c, resource.ClientPlane)
-	hasPeerTLS, _ := resource.WantsTLS(c, resource.PeerPlane)
 	var lacks risks
 	lacks.add(!hasTLS || c.Spec.TLS.Client.AcceptPlaintext, "TLS for clients")
 	lacks.add(!needsCertificates, "client certificates")
-	lacks.add(!hasPeerTLS, "TLS for peers")
+	lacks.add(resource.HasPlaintextPeers(c), "TLS for peers")
 	lacks.add(resource.RootLoginOf(c) == "", "authentication")
 	lacks.add(c.Spec.NetworkPolicy == nil && !resource.StartsIsolated(c) && !resource.NeedsIsolation(c), "a NetworkPolicy")
 	if len(lacks) > 0 {

@@ -115,8 +115,7 @@ func (all *risks) addAccess(c *v1alpha2.EtcdCluster) {
 		needsCertificates = false
 	}
 	all.add(!hasTLS, "clients connect without TLS")
-	hasPeerTLS, _ := resource.WantsTLS(c, resource.PeerPlane)
-	all.add(!hasPeerTLS, "members connect to each other without TLS, so port 2380 exposes the data")
+	all.add(resource.HasPlaintextPeers(c), "members connect to each other without TLS, so port 2380 exposes the data")
 	auth := cmp.Or(c.Spec.Auth, &v1alpha2.AuthSpec{})
 	all.add(!auth.Enabled && !needsCertificates, "authentication is off: clients need neither a password nor a certificate")
 	all.add(!auth.Enabled && needsCertificates, "authentication is off: each client with a certificate may read and write all keys")
