@@ -171,7 +171,9 @@ func TestNothingExpiresOnAPlaneThatNoMemberUses(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, autoTLS(90*day, 900*day))
 	w.settle()
-	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS.Peer, c.Spec.TLS.PlaintextPeers, c.Status.ClusterID = nil, true, "c1" })
+	w.change(func(c *v1alpha2.EtcdCluster) {
+		c.Spec.TLS.Peer, c.Spec.TLS.PlaintextPeers, c.Status.ClusterID = nil, true, "c1"
+	})
 	_, err := w.pass()
 	kubetest.Must(t, err)
 	if status := w.cluster().Status.TLS.Peer; status.NotAfter != nil || status.RootsNotAfter != nil {

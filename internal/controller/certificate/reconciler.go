@@ -108,7 +108,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 // confirmStep decides again from a live read, because the cache may be stale, and takes the step only if it is still the next one.
 func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, before *clusterState, step *step) (reconcile.Result, error) {
 	from, names := r.APIReader, r.APIReader
-	if step.onlyRecords {
+	if step.onlyRecords || (step.onlyAdds && before.awaitsFirstMember()) {
 		from = kube.Mix(r.Client, r.APIReader, &v1alpha2.EtcdCluster{})
 		names = r.Names
 	}
@@ -135,6 +135,13 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, bef
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	return r.finishReconcile(ctx, s, planes, taken, err)
+}
+
+// awaitsFirstMember reports whether nothing uses certificates yet, so that the cache is enough to confirm a step that adds one.
+// After each write, a live list waits up to 100 ms for the API server's own cache, and the first members wait for all these steps.
+func (s *clusterState) awaitsFirstMember() bool {
+	exists := func(m *member) bool { return m.object != nil }
+	return resource.IsFirstBootstrap(s.cluster) && len(s.pods) == 0 && !s.hasOrphans && !slices.ContainsFunc(s.members, exists)
 }
 
 // canSkipStatus reports whether the status can wait for a later reconcile: a new cluster already reports that its certificates are not

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestTheFirstCertificatesNeedNoStatusBetweenThem(t *testing.T) {
@@ -24,5 +26,22 @@ func TestAHandshakeIsRecordedWithoutLists(t *testing.T) {
 	w.APIReader, w.writes.Log = kubetest.Refuse[any](w.store, kubetest.List, kubetest.ErrCut), nil
 	if _, err := w.pass(); err != nil || len(w.writes.Log) == 0 || !strings.HasPrefix(w.writes.Log[0], "update") {
 		t.Errorf("wrote %v: %v", w.writes.Log, err)
+	}
+}
+
+func TestTheFirstCertificatesNeedNoLiveLists(t *testing.T) {
+	tls := autoTLS(90*day, 900*day)
+	tls.Client = nil
+	w := newWorld(t, tls)
+	for w.secret("demo-peer-ca") == nil {
+		_, err := w.pass()
+		kubetest.Must(t, err)
+	}
+	w.APIReader = kubetest.Refuse[any](w.store, kubetest.List, kubetest.ErrCut)
+	w.settle()
+	w.startMembers()
+	again := resource.CertificateSecret(w.cluster(), "demo-peer-ca", "")
+	if err := w.create(t.Context(), again); !kube.IsConflict(err) {
+		t.Errorf("a Secret of this cluster that the cache lacks gives: %v", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	cmv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -27,6 +28,7 @@ type step struct {
 	run           func(ctx context.Context, r *Reconciler) error
 	updatesStatus bool         // the step publishes the decided CAs in status.tls; updateStatus writes them, not run
 	onlyRecords   bool         // the step notes the result of a handshake, and fails if its Secret has changed
+	onlyAdds      bool         // the step adds an object or publishes CAs, and replaces no certificate
 	application   *application // the application whose Secret is written; nil for all other objects
 }
 
@@ -118,7 +120,10 @@ func (p *plane) createBundle() *step {
 		return deleteStep(broken, "ConfigMap")
 	}
 	m := resource.TrustConfigMap(p.cluster, p.kind, hash, string(bundle.PEM()))
-	return &step{description: "create ConfigMap " + m.Name, run: func(ctx context.Context, r *Reconciler) error { return r.create(ctx, m) }}
+	return &step{
+		description: "create ConfigMap " + m.Name, onlyAdds: true,
+		run: func(ctx context.Context, r *Reconciler) error { return r.create(ctx, m) },
+	}
 }
 
 // updateClientTrust writes the decided CAs where clients read them: into the operator's Secrets and the ConfigMap <cluster>-connection.
@@ -189,7 +194,8 @@ func (p *plane) publishBundle() *step {
 	}
 	return &step{
 		description: fmt.Sprintf("publish CA bundle %s for %s connections in status.tls", p.memberBundle().Hash(), p.kind), updatesStatus: true,
-		run: func(context.Context, *Reconciler) error { return nil },
+		onlyAdds: p.recordedStatus(p.kind).Bundle == "",
+		run:      func(context.Context, *Reconciler) error { return nil },
 	}
 }
 
@@ -219,6 +225,7 @@ func (p *plane) deliverFirst(mayGet func(*application) bool) *step {
 	return &step{
 		description: fmt.Sprintf("give %s %s for %s connections", next.To, o.description, p.kind),
 		application: p.findApplication(next.To),
+		onlyAdds:    p.certificates[next.To].secret == nil,
 		run:         func(ctx context.Context, r *Reconciler) error { return p.writeCertificate(ctx, r, next.To, o) },
 	}
 }
@@ -357,7 +364,7 @@ func deleteStep(o client.Object, kind string) *step {
 	}}
 }
 
-// create creates an object. The live read has found no object of this cluster with that name, so an existing one is a name conflict. The
+// create creates an object. The last read has found no object of this cluster with that name, so an existing one is a name conflict. The
 // exception is an object that a previous cluster has left behind without an owner: create replaces it.
 func (r *Reconciler) create(ctx context.Context, o client.Object) error {
 	err := r.Client.Create(ctx, o)
@@ -370,6 +377,9 @@ func (r *Reconciler) create(ctx context.Context, o client.Object) error {
 		if resource.IsPreviousOrphan(existing, cluster, types.UID(o.GetLabels()[v1alpha2.LabelClusterUID])) {
 			resource.PrepareOverwrite(o, existing)
 			return r.update(ctx, o)
+		}
+		if labels[v1alpha2.LabelCluster] == cluster && labels[v1alpha2.LabelClusterUID] == o.GetLabels()[v1alpha2.LabelClusterUID] {
+			return apierrors.NewConflict(schema.GroupResource{Resource: kindOf(o)}, o.GetName(), err) // the cache does not show it yet
 		}
 		ofPrevious := labels[v1alpha2.LabelClusterUID] != "" && labels[v1alpha2.LabelCluster] == cluster
 		return &nameConflict{fmt.Sprintf("%s %s", kindOf(o), o.GetName()), ofPrevious}
