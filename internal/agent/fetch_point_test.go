@@ -218,16 +218,14 @@ func TestAPointThatOneClusterLacksIsNotTakenFromItsNeighbor(t *testing.T) {
 	p.fetches(5, "of the neighbor")
 }
 
-func TestATimeWithoutAnArchiverReportsTheAgeOfItsData(t *testing.T) {
+func TestATimeWithoutAnArchiverIsRefused(t *testing.T) {
 	p := newPointTest(t)
 	lastSeen := p.primary.Now
 	p.primary.Delayed, p.primary.Tick = true, time.Hour
 	p.write("at an unknown time")
 	p.task.Until.Target.Time = &metav1.Time{Time: lastSeen.Add(50 * time.Minute)}
-	report, err := p.run(t.Context())
-	point := report.Point
-	if p.must(err); point.Revision != 4 || !point.Time.Time.Equal(lastSeen) {
-		t.Errorf("reported %+v, want revision 4 at %s", point, lastSeen)
+	if report, err := p.run(t.Context()); !errors.Is(err, archive.ErrUncovered) {
+		t.Errorf("got %+v and %v, want a refusal", report.Point, err)
 	}
 }
 
