@@ -59,8 +59,15 @@ func expectNoRestart(t *testing.T, objects client.Client) {
 		Cached: objects, APIReader: objects, Dialer: etcdfake.New(clock.RealClock{}).Dialer(), Now: time.Now,
 		ClientURL: func(m *v1alpha2.EtcdMember) string { return resource.ClientURLOf(m, false) },
 	}
-	c, err := o.ObserveCluster(t.Context(), client.ObjectKey{Namespace: "prod", Name: "demo"})
+	s, c, err := o.ObserveLive(t.Context(), client.ObjectKey{Namespace: "prod", Name: "demo"})
 	kubetest.Must(t, err)
+	defer s.Close()
+	desired := resource.StartHash(resource.Template(s.Cluster))
+	for _, m := range s.Members {
+		if running := m.Pod.Annotations[v1alpha2.AnnotationTemplate]; running != desired || resource.IsStale(m.Object, m.Pod) {
+			t.Errorf("%s runs with the settings %s, and would restart for %s", m.Object.Name, running, desired)
+		}
+	}
 	if len(c.Members) != 3 || c.ClusterID == 0 {
 		t.Fatalf("got %d members of cluster %x", len(c.Members), c.ClusterID)
 	}
