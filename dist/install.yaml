@@ -13107,8 +13107,9 @@ spec:
           namespaces: ["etcd-operator-system"]
 ---
 # Source: etcd-operator/templates/protection-dependents.yaml
-# A cluster with spec.deletionProtection keeps its backups and credentials. kubectl ignores the annotations that stop GitOps tools.
+# A cluster with spec.deletionProtection keeps its namespace, backups and credentials. kubectl ignores the annotations that stop GitOps tools.
 # The API server evaluates this policy once for each EtcdCluster in the namespace of the object, which it passes as params.
+# For the deletion of a namespace, it takes the EtcdClusters in that namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -13132,13 +13133,15 @@ spec:
         operations: [DELETE]
       - apiGroups: [""]
         apiVersions: [v1]
-        resources: [secrets, persistentvolumeclaims]
+        resources: [secrets, persistentvolumeclaims, namespaces]
         operations: [DELETE]
   matchConditions:
     - name: cluster-is-protected
       expression: params.spec.?deletionProtection.orValue(false) && !has(params.metadata.deletionTimestamp)
     - name: is-not-allowed-on-the-object
-      expression: oldObject.metadata.?annotations[?"etcd-operator.cozystack.io/allow-deletion"].orValue("") != "true"
+      expression: >-
+        request.resource.resource == "namespaces" ||
+        oldObject.metadata.?annotations[?"etcd-operator.cozystack.io/allow-deletion"].orValue("") != "true"
     # The garbage collector is not exempt: a Secret has to outlive a pruned owner, such as a SealedSecret.
     - name: is-not-by-a-controller
       expression: >-
@@ -13170,6 +13173,11 @@ spec:
         oldObject.metadata.?labels[?"etcd-operator.cozystack.io/set-aside"].hasValue() &&
         oldObject.metadata.?labels[?"etcd-operator.cozystack.io/cluster-uid"].orValue("") == dyn(params.metadata).uid
   validations:
+    - expression: variables.kind != "namespaces"
+      reason: Forbidden
+      messageExpression: >-
+        "EtcdCluster " + params.metadata.name + " has spec.deletionProtection, and its data would be deleted with the namespace." +
+        " If the data is no longer needed, set the field to false first."
     - expression: "!(variables.isListed || variables.isBackup || variables.isClientCertificate || variables.isRetainedVolume)"
       reason: Forbidden
       messageExpression: >-
@@ -13324,7 +13332,7 @@ spec:
         request.operation == "UPDATE" || request.resource.resource == "etcdclusters" || !(has(oldObject.metadata.annotations) &&
         oldObject.metadata.annotations[?"etcd-operator.cozystack.io/allow-deletion"].orValue("") == "true")
     # Kubernetes controllers act as system:kube-controller-manager in clusters where they have no ServiceAccounts of their own.
-    # A protected EtcdCluster outlives its owner, but not its namespace, whose volumes Kubernetes deletes in any case.
+    # A protected EtcdCluster outlives its owner. Once the deletion of its namespace has begun, Kubernetes deletes the volumes in any case.
     - name: is-not-by-a-controller
       expression: >-
         request.resource.resource == "etcdclusters" &&

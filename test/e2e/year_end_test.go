@@ -187,7 +187,6 @@ func (y *year) restoreNewestPoints() {
 		restored := &cluster{Gomega: c.Gomega, t: c.t, ctx: c.ctx, namespace: c.namespace, name: "copy"}
 		restored.secured.Store(true)
 		restored.restoreFromBucket(c.getSchedule().Spec.Destination, "--like", c.name)
-		restored.unprotectAtEnd()
 		copies = append(copies, restored)
 	}
 	for i, c := range y.clusters {

@@ -109,7 +109,6 @@ func (y *year) create(values ...string) *yearCluster {
 		"$COMPACTION", "autoCompactionRetention: "+yearRetention)...).Replace(string(template))
 	c.Expect(os.WriteFile(c.manifest, []byte(text), 0o600)).To(gomega.Succeed())
 	c.kubectl("apply", "--server-side", "--filename="+c.manifest)
-	c.unprotectAtEnd()
 	c.watchInvariantsEvery(10 * time.Second) // each check needs a TLS handshake, and nine members leave little CPU
 	return c
 }
@@ -128,12 +127,6 @@ func (c *yearCluster) beginService() {
 func (c *cluster) kubectl(args ...string) {
 	c.t.Helper()
 	c.Expect(testbed.Kubectl(c.t, append(args, "--namespace="+c.namespace)...)).Error().NotTo(gomega.HaveOccurred())
-}
-
-// unprotectAtEnd turns deletionProtection off when the test ends, so that the namespace can be deleted.
-func (c *cluster) unprotectAtEnd() {
-	const unprotect = `--patch={"spec":{"deletionProtection":false}}`
-	c.t.Cleanup(func() { c.kubectl("patch", "etcdcluster/"+c.name, "--type=merge", unprotect) })
 }
 
 // pass runs an event, and waits until clusters, applications and informers have got over it.

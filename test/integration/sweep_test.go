@@ -63,6 +63,27 @@ func TestDeletionProtectionCoversOnlyTheDependentsOfItsCluster(t *testing.T) {
 	}
 }
 
+func TestDeletionProtectionCoversTheNamespace(t *testing.T) {
+	g, ns, other := NewWithT(t), newNamespace(t), newNamespace(t)
+	c := object(t, "EtcdCluster", ns, "demo", "{version: 3.6.16, deletionProtection: true}")
+	create(t, c)
+	create(t, object(t, "EtcdCluster", ns, "other", "{version: 3.6.16}"))
+	create(t, object(t, "EtcdCluster", other, "demo", "{version: 3.6.16}"))
+	namespace := func(name string) client.Object { return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}} }
+	deleteAs := func(user, name string) error { return clientAs(t, user).Delete(t.Context(), namespace(name), client.DryRunAll) }
+	allow := `{"metadata": {"annotations": {"` + v1alpha2.AnnotationAllowDeletion + `": "true"}}}`
+	g.Expect(kube.Patch(t.Context(), namespace(ns), client.RawPatch(types.MergePatchType, []byte(allow)))).To(Succeed())
+
+	beRefused := MatchError(ContainSubstring("demo has spec.deletionProtection, and its data would be deleted with the namespace"))
+	g.Eventually(deleteAs, patience).WithArguments("admin", ns).Should(beRefused)
+	g.Expect(deleteAs(garbageCollector, ns)).To(beRefused)
+	g.Expect(deleteAs("admin", other)).To(Succeed())
+	g.Expect(deleteAs("admin", newNamespace(t))).To(Succeed())
+
+	g.Expect(change(t, c, "deletionProtection: false")).To(Succeed())
+	g.Eventually(deleteAs, patience).WithArguments("admin", ns).Should(Succeed())
+}
+
 // excerpt returns what the first group of a pattern matches in a file of the repository.
 func excerpt(t *testing.T, file, pattern string) string {
 	t.Helper()

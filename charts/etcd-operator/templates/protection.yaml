@@ -43,7 +43,7 @@ spec:
         request.operation == "UPDATE" || request.resource.resource == "etcdclusters" || !(has(oldObject.metadata.annotations) &&
         oldObject.metadata.annotations[?"etcd-operator.cozystack.io/allow-deletion"].orValue("") == "true")
     # Kubernetes controllers act as system:kube-controller-manager in clusters where they have no ServiceAccounts of their own.
-    # A protected EtcdCluster outlives its owner, but not its namespace, whose volumes Kubernetes deletes in any case.
+    # A protected EtcdCluster outlives its owner. Once the deletion of its namespace has begun, Kubernetes deletes the volumes in any case.
     - name: is-not-by-a-controller
       expression: >-
         request.resource.resource == "etcdclusters" &&

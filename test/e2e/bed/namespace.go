@@ -13,8 +13,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
 // waitLimit is the timeout for everything that is expected to happen.
@@ -46,7 +49,7 @@ func (b *Bed) Namespace(t testing.TB) string {
 		if t.Failed() {
 			b.record(t, ns.Name)
 		}
-		err := errors.Join(b.Delete(ctx, ns), b.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(ns.Name), client.GracePeriodSeconds(0)))
+		err := errors.Join(b.deleteNamespace(ctx, ns), b.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(ns.Name), client.GracePeriodSeconds(0)))
 		if err != nil {
 			t.Errorf("delete namespace %s: %v", ns.Name, err)
 		}
@@ -56,6 +59,23 @@ func (b *Bed) Namespace(t testing.TB) string {
 	})
 	stopCollecting = b.collectSecrets(t, ns.Name)
 	return ns.Name
+}
+
+// deleteNamespace first turns deletionProtection off. The admission policy sees that a moment later.
+func (b *Bed) deleteNamespace(ctx context.Context, ns *corev1.Namespace) (err error) {
+	unprotect := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"deletionProtection":false}}`))
+	_ = wait.PollUntilContextTimeout(ctx, 250*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+		if err = b.Delete(ctx, ns); !apierrors.IsForbidden(err) {
+			return true, nil
+		}
+		var clusters v1alpha2.EtcdClusterList
+		err = errors.Join(err, b.List(ctx, &clusters, client.InNamespace(ns.Name)))
+		for i := range clusters.Items {
+			err = errors.Join(err, b.Patch(ctx, &clusters.Items[i], unprotect))
+		}
+		return false, nil
+	})
+	return err
 }
 
 // Settle waits until the namespaces of finished tests are gone. The error names the first one that is not gone in time.
