@@ -2639,10 +2639,10 @@ spec:
                       existing volumes.
                     properties:
                       whenDeleted:
-                        default: Delete
-                        description: WhenDeleted applies to the volumes that exist
-                          when the EtcdCluster is deleted. With Retain, their PersistentVolumeClaims
-                          have no owner reference, so they stay.
+                        description: 'WhenDeleted applies to the volumes that exist
+                          when the EtcdCluster is deleted. Default: Retain. Their
+                          PersistentVolumeClaims and the operator''s CAs then have
+                          no owner reference, so they stay.'
                         enum:
                         - Delete
                         - Retain
@@ -5521,6 +5521,23 @@ spec:
                 required:
                 - revision
                 - timeline
+                type: object
+              restoredVolumes:
+                description: RestoredVolumes is set if the cluster has bootstrapped
+                  from the volumes of a previous cluster with its name.
+                properties:
+                  names:
+                    description: Names are the names of the PVCs.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  reused:
+                    description: Reused is true if new members take over these volumes,
+                      because no others are available.
+                    type: boolean
+                required:
+                - names
                 type: object
               risks:
                 description: Risks are the checks of "kubectl etcd doctor" that cause
@@ -10206,10 +10223,10 @@ spec:
                       existing volumes.
                     properties:
                       whenDeleted:
-                        default: Delete
-                        description: WhenDeleted applies to the volumes that exist
-                          when the EtcdCluster is deleted. With Retain, their PersistentVolumeClaims
-                          have no owner reference, so they stay.
+                        description: 'WhenDeleted applies to the volumes that exist
+                          when the EtcdCluster is deleted. Default: Retain. Their
+                          PersistentVolumeClaims and the operator''s CAs then have
+                          no owner reference, so they stay.'
                         enum:
                         - Delete
                         - Retain

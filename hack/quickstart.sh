@@ -70,7 +70,7 @@ use_own_cluster() {
 
 	teardown="kubectl --context $(printf %q "$context")"
 	if kubectl get namespace "$namespace" >/dev/null 2>&1; then # it may hold other things
-		teardown+=" -n $namespace delete etcdsnapshotschedule/demo etcdcluster/demo"$'\n'"The namespace and the snapshots stay."
+		teardown+=" -n $namespace delete etcdsnapshotschedule/demo etcdcluster/demo"$'\n'"The namespace, the PVCs and the snapshots stay."
 	else
 		teardown+=" delete namespace $namespace"
 	fi

@@ -35,6 +35,10 @@ etcdctl=(kubectl -n "$namespace" exec svc/demo-client -- etcdctl)
 say "An etcd cluster of three members, with TLS"
 foreign=$(kubectl -n "$namespace" get etcdclusters --field-selector metadata.name=demo --selector '!quickstart' -o name)
 [ -z "$foreign" ] || die "the tour would pause your cluster demo in namespace $namespace: set QUICKSTART_NAMESPACE to another namespace"
+if ! kubectl -n "$namespace" get etcdcluster/demo >/dev/null 2>&1; then
+	retained=$(kubectl -n "$namespace" get pvc --selector etcd-operator.cozystack.io/cluster=demo,etcd-operator.cozystack.io/member -o name)
+	[ -z "$retained" ] || die "a deleted cluster demo has left PVCs: see \"kubectl etcd -n $namespace doctor\", or set QUICKSTART_NAMESPACE"
+fi
 kubectl get namespace "$namespace" >/dev/null 2>&1 || kubectl create namespace "$namespace"
 kubectl -n "$namespace" apply -f - <<-YAML
 	apiVersion: etcd-operator.cozystack.io/v1alpha2

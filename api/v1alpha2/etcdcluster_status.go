@@ -257,6 +257,10 @@ type EtcdClusterStatus struct {
 	// +optional
 	FirstData *FirstData `json:"firstData,omitempty"`
 
+	// RestoredVolumes is set if the cluster has bootstrapped from the volumes of a previous cluster with its name.
+	// +optional
+	RestoredVolumes *RestoredVolumesStatus `json:"restoredVolumes,omitempty"`
+
 	// HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million, or 1 before the first key.
 	// After a recovery, all revisions are above it, so that clients never mistake old data for new.
 	// +optional

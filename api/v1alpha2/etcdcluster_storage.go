@@ -15,10 +15,9 @@ const (
 // PersistentVolumeClaimRetentionPolicy defines which volumes are deleted and which are retained, as in a StatefulSet.
 // It does not apply to volumes of members that were lost and replaced: see storage.replacedVolumeTTLSeconds.
 type PersistentVolumeClaimRetentionPolicy struct {
-	// WhenDeleted applies to the volumes that exist when the EtcdCluster is deleted. With Retain, their
-	// PersistentVolumeClaims have no owner reference, so they stay.
+	// WhenDeleted applies to the volumes that exist when the EtcdCluster is deleted. Default: Retain. Their
+	// PersistentVolumeClaims and the operator's CAs then have no owner reference, so they stay.
 	//
-	// +kubebuilder:default=Delete
 	// +optional
 	WhenDeleted VolumeRetention `json:"whenDeleted,omitempty"`
 
@@ -30,4 +29,16 @@ type PersistentVolumeClaimRetentionPolicy struct {
 	// +kubebuilder:default=Delete
 	// +optional
 	WhenScaled VolumeRetention `json:"whenScaled,omitempty"`
+}
+
+// RestoredVolumesStatus names the retained PVCs of a previous cluster with the same name that a cluster was restored from. The operator sets
+// them aside, and deletes them after storage.replacedVolumeTTLSeconds, once the cluster has all its members.
+type RestoredVolumesStatus struct {
+	// Names are the names of the PVCs.
+	// +listType=atomic
+	Names []string `json:"names"`
+
+	// Reused is true if new members take over these volumes, because no others are available.
+	// +optional
+	Reused bool `json:"reused,omitempty"`
 }

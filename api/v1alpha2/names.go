@@ -31,6 +31,8 @@ const (
 	// SetAsideScaledDown is the value of LabelSetAside on volumes that the policy whenScaled retains. The operator never
 	// deletes them.
 	SetAsideScaledDown = "ScaledDown"
+	// SetAsideRestored is the value of LabelSetAside on the volumes of a deleted cluster that its successor was restored from.
+	SetAsideRestored = "Restored"
 	// AnnotationMemberID is etcd's member ID in hexadecimal.
 	//
 	//   - On a volume: the member whose Raft state the volume holds, as a voter or as a learner about to be promoted. The volume outlives

@@ -24,12 +24,11 @@ spec:
   version: 3.7.5
   updateStrategy:
     patches: {schedule: "0 3 * * 2"}  # Tuesdays, UTC: updates to the newest patch of this minor version
-  deletionProtection: true          # also covers the backups, and the Secrets of the store and of clients
+  deletionProtection: true          # also covers the namespace, the backups, and the Secrets of the store and of clients
   priorityClassName: etcd-production
   storage:
     size: 8Gi                       # gives a quota of 2 GiB
     # storageClassName: fast        # use SSDs: each write waits for the disks of a majority
-    persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain}
   resources:
     requests:
       cpu: 500m

@@ -3,7 +3,9 @@ package observe
 import (
 	"context"
 	"slices"
+	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -35,16 +37,21 @@ func (s *State) buildOrigin() plan.PreviousClusterSigns {
 	c := s.Cluster
 	o := plan.PreviousClusterSigns{
 		Namespace: c.Namespace, Name: c.Name, UID: string(c.UID),
-		Copied: resource.IsCopiedCluster(c), Protected: c.Spec.DeletionProtection, RetainedVolumes: s.RetainedVolumes,
+		Copied: resource.IsCopiedCluster(c), RetainedVolumes: s.RetainedVolumeNames(), ChosenVolumes: s.ChosenVolumes(),
 		Choice: c.Annotations[v1alpha2.AnnotationStartWith], Bootstrap: bootstrapKind(c),
 	}
 	if chosen := resource.InitialDataOf(c); chosen != nil { // normalize the choice: it may be JSON, or be recorded only in the status
 		o.Choice = plan.InitialDataChoice(o.UID, chosen.Restore != nil)
 	}
 	if resource.HasBootstrapStarted(c) {
-		from := resource.RestoreOf(c)
-		o.StartedFromVolumes = from != nil && from.Volumes != nil
+		o.CopiedVolume = s.copiedVolume()
+		o.RestoredVolumes = s.restoredVolumes()
 		return o
+	}
+	for _, v := range resource.GroupByCluster(s.RetainedVolumes) {
+		o.PreviousClusters = append(o.PreviousClusters, plan.PreviousCluster{
+			Created: v.Created.UTC().Format(time.RFC3339), Volumes: v.Newest, OfLastMembers: v.OfLastMembers,
+		})
 	}
 	if _, err := resource.ParseInitialData(c); err != nil {
 		o.ChoiceError = err.Error()
@@ -61,6 +68,53 @@ func (s *State) buildOrigin() plan.PreviousClusterSigns {
 		}
 	}
 	return o
+}
+
+// RetainedVolumeNames returns the names of the PVCs that previous clusters with this name have retained.
+func (s *State) RetainedVolumeNames() (names []string) {
+	for _, pvc := range s.RetainedVolumes {
+		names = append(names, pvc.Name)
+	}
+	return names
+}
+
+// FindRetainedVolume returns a PVC that a previous cluster with this name has retained, or nil.
+func (s *State) FindRetainedVolume(name string) *corev1.PersistentVolumeClaim {
+	return findNamed(s.RetainedVolumes, name)
+}
+
+// ChosenVolumes returns the retained PVCs that are the initial data of the cluster.
+func (s *State) ChosenVolumes() []string {
+	from := resource.RestoreOf(s.Cluster)
+	if from == nil || from.Volumes == nil {
+		return nil
+	}
+	return s.retainedAmong(*from.Volumes)
+}
+
+func (s *State) retainedAmong(names []string) []string {
+	return slices.DeleteFunc(s.RetainedVolumeNames(), func(name string) bool { return !slices.Contains(names, name) })
+}
+
+// copiedVolume returns the PVC that the first member copies, or "".
+func (s *State) copiedVolume() string {
+	for _, m := range s.Members {
+		if from := m.Object.Spec.Restore; from != nil && from.Source.PVC != nil {
+			return from.Source.PVC.ClaimName
+		}
+	}
+	return ""
+}
+
+// restoredVolumes returns the PVCs of status.restoredVolumes that the cluster has not set aside yet. They stay the newest data of their
+// name until a PVC of this cluster is marked as a voter's.
+func (s *State) restoredVolumes() []string {
+	restored := s.Cluster.Status.RestoredVolumes
+	hasServed := func(m *Member) bool { return m.PVC != nil && m.PVC.Annotations[v1alpha2.AnnotationMemberID] != "" }
+	if restored == nil || !slices.ContainsFunc(s.Members, hasServed) {
+		return nil
+	}
+	return s.retainedAmong(restored.Names)
 }
 
 // bootstrapKind classifies spec.bootstrap: none, a standby, the latest point of an archive, or fixed data such as one snapshot.

@@ -67,7 +67,7 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 	}
 	for what, tc := range map[string]struct{ got, want []string }{
 		"volumes from a backup": {c.CopiedVolumes, []string{"data-former", "data-restored"}},
-		"retained volumes":      {s.RetainedVolumes, []string{"data-retained"}},
+		"retained volumes":      {s.RetainedVolumeNames(), []string{"data-retained"}},
 		"of u0, without owner":  {c.OwnerlessObjects, []string{"EtcdMember left"}},
 		"of u0, with an owner":  {c.PreviousObjects, []string{"Pod left", "Service demo-client"}},
 	} {

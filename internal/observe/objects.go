@@ -50,11 +50,10 @@ func readCluster(ctx context.Context, from, apiReader client.Reader, key types.N
 	s.recovery.recoveryPods = ofCluster(s.Cluster, s.recovery.recoveryPods)
 	s.recovery.successorPVCs = ofCluster(s.Cluster, s.recovery.successorPVCs)
 	slices.Sort(s.CopiedVolumes)
-	slices.Sort(s.RetainedVolumes)
 	slices.SortFunc(s.Copies, func(a, b client.Object) int { return cmp.Compare(a.GetUID(), b.GetUID()) })
 	// A cache lists objects in a different order each time. Before a step, the operator observes again without the cache, and takes the
 	// step only if both observations choose the same volume.
-	for _, pvcs := range [][]*corev1.PersistentVolumeClaim{s.Orphans, s.SetAside} {
+	for _, pvcs := range [][]*corev1.PersistentVolumeClaim{s.Orphans, s.SetAside, s.RetainedVolumes} {
 		slices.SortFunc(pvcs, func(a, b *corev1.PersistentVolumeClaim) int { return cmp.Compare(a.Name, b.Name) })
 	}
 	return s, nil
@@ -226,8 +225,8 @@ func (s *State) isOwnPVC(c *corev1.PersistentVolumeClaim) bool {
 	if !resource.IsRetained(c) || uid == string(s.Cluster.UID) {
 		return s.isOurs("PersistentVolumeClaim", c)
 	}
-	if uid != "" {
-		s.RetainedVolumes = append(s.RetainedVolumes, c.Name)
+	if resource.IsRetainedVolume(c) {
+		s.RetainedVolumes = append(s.RetainedVolumes, c)
 	}
 	return false
 }

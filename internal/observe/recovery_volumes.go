@@ -204,16 +204,16 @@ func isUsablePVC(pvc *corev1.PersistentVolumeClaim) bool {
 		!resource.IsCopy(pvc)
 }
 
-// recoveredPVCs returns the PVCs that recoveries have set aside, and that a new member can reuse.
+// recoveredPVCs returns the PVCs that recoveries and restores have set aside, and that a new member can reuse.
 func (ro *RecoveryObserver) recoveredPVCs() []*corev1.PersistentVolumeClaim {
 	return slices.DeleteFunc(slices.Clone(ro.setAside), func(pvc *corev1.PersistentVolumeClaim) bool {
-		return pvc.Labels[v1alpha2.LabelSetAside] != v1alpha2.SetAsideRecovered || !isUsablePVC(pvc) || ro.isUsedByMember(pvc)
+		return !resource.HasReplacedData(pvc) || !isUsablePVC(pvc) || ro.isUsedByMember(pvc)
 	})
 }
 
 // readVolumeTopology reads the node or zone that each volume is bound to, if the next member reuses one.
 func (o *Observer) readVolumeTopology(ctx context.Context, s *State) {
-	if r := s.Cluster.Status.Recovery; r == nil || !r.ReusesVolumes || len(s.Recovery().recoveredPVCs()) == 0 {
+	if !reusesVolumes(&s.Cluster.Status) || len(s.Recovery().recoveredPVCs()) == 0 {
 		return
 	}
 	var nodes corev1.NodeList
@@ -239,13 +239,21 @@ func commonTopology(nodes []*corev1.Node) (place plan.Topology) {
 	return place
 }
 
+// reusesVolumes reports whether the last recovery, or else the restore from volumes, has found that there are no new volumes.
+func reusesVolumes(st *v1alpha2.EtcdClusterStatus) bool {
+	if st.Recovery != nil {
+		return st.Recovery.ReusesVolumes
+	}
+	return st.RestoredVolumes != nil && st.RestoredVolumes.Reused
+}
+
 func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
-	last := ro.cluster.Status.Recovery
-	storage := ro.cluster.Spec.Storage
-	if last == nil || storage.Medium == v1alpha2.StorageMediumMemory {
+	st := &ro.cluster.Status
+	hasReplacedVolumes := st.Recovery != nil || st.RestoredVolumes != nil
+	if !hasReplacedVolumes || ro.cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		return r
 	}
-	r.Recorded = last.ReusesVolumes
+	r.Recorded = reusesVolumes(st)
 	r.Volumes = plan.RankReusableVolumes(ro.reusableVolumes())
 	r.Topologies = ro.volumeTopology
 	for _, m := range ro.members {
@@ -269,11 +277,12 @@ func (ro *RecoveryObserver) reusableVolumes() (all []plan.ReusableVolume) {
 			zones[place.Zone] = place.Zone != ""
 		}
 	}
+	leaderVolume := ptr.Deref(ro.cluster.Status.Recovery, v1alpha2.RecoveryStatus{}).LeaderVolume
 	for _, pvc := range ro.recoveredPVCs() {
 		place := ro.volumeTopology[pvc.Name]
 		all = append(all, plan.ReusableVolume{
 			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), FailedBefore: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
-			OnMemberNode: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == ro.cluster.Status.Recovery.LeaderVolume,
+			OnMemberNode: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == leaderVolume,
 		})
 	}
 	return all

@@ -39,8 +39,8 @@ type State struct {
 	// Copies are Pods and EtcdMembers that were created from a backup or an export. CopiedVolumes are such volumes that no member uses.
 	Copies          []client.Object
 	CopiedVolumes   []string
-	NameConflicts   map[plan.ObjectKind]string // foreign objects with a name that the cluster needs, as "Kind name"
-	RetainedVolumes []string                   // volumes that a previous cluster of this name retained
+	NameConflicts   map[plan.ObjectKind]string      // foreign objects with a name that the cluster needs, as "Kind name"
+	RetainedVolumes []*corev1.PersistentVolumeClaim // volumes that a previous cluster of this name retained
 	// isAdoptingLegacy is true while the operator adopts the cluster from version 0.5.
 	isAdoptingLegacy bool
 	// Orphans are volumes of this cluster without an EtcdMember. SetAside are volumes that were taken out of use.

@@ -155,7 +155,7 @@ func formCluster(c Cluster) (Decision, bool) {
 	}
 	need := quorum.Size(len(c.InitialMembers))
 	message := fmt.Sprintf("waiting until %d of %d initial members have formed the cluster%s%s", need, len(c.InitialMembers),
-		memberProblems(c.Members), c.immutableSettingsNote())
+		memberProblems(c.Members)+c.retainedQuotaAdvice(), c.immutableSettingsNote())
 	if c.isOverdue() {
 		return waitFor(reasons.BootstrapFailed, message, progress.RetryDelay)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// A new EtcdCluster normally starts empty, or from spec.bootstrap. That is dangerous if it only looks new: for example, Velero has
-// recreated the object without the etcd data, and clients would find an empty database. The rule in this file stalls such a cluster
+// A new EtcdCluster normally starts empty, or from spec.bootstrap. That is dangerous if it only looks new: for example, a GitOps tool or
+// Velero has recreated the object, and clients would find an empty or old database. The rule in this file stalls such a cluster
 // until the user chooses its initial data, with "kubectl etcd restore" or with startWithAnnotation.
 
 const startWithAnnotation = "etcd-operator.cozystack.io/start-with"
@@ -20,15 +20,25 @@ type PreviousClusterSigns struct {
 	Namespace, Name, UID string // of the EtcdCluster
 
 	Copied              bool     // the EtcdCluster was created from a backup or an export
-	Protected           bool     // spec.deletionProtection
 	HasOwnerlessObjects bool     // Services or the PodDisruptionBudget of a previous cluster are left, as after --cascade=orphan
-	RetainedVolumes     []string // volumes that a previous cluster with this name has retained
 	Archives            []string // URIs of the continuous backups of a cluster with this name
 	Bootstrap           BootstrapKind
 
-	StartedFromVolumes bool   // the first member has copied a retained volume
-	Choice             string // the user's choice in startWithAnnotation, as InitialDataChoice formats it
-	ChoiceError        string // why that annotation is invalid
+	RetainedVolumes  []string          // volumes that previous clusters with this name have retained
+	PreviousClusters []PreviousCluster // these clusters, the newest first; known only until the bootstrap starts
+	ChosenVolumes    []string          // the retained volumes that are the initial data
+	CopiedVolume     string            // the one with the newest data, once the first member exists
+	RestoredVolumes  []string          // the chosen volumes, once a member has their data
+
+	Choice      string // the user's choice in startWithAnnotation, as InitialDataChoice formats it
+	ChoiceError string // why that annotation is invalid
+}
+
+// PreviousCluster is a deleted cluster that has retained volumes.
+type PreviousCluster struct {
+	Created       string
+	Volumes       []string // those with its newest data
+	OfLastMembers bool     // they were in use until the end
 }
 
 // BootstrapKind is the kind of data source in spec.bootstrap.
@@ -82,11 +92,18 @@ func (c Cluster) initialDataOptions() (offers []string) {
 	o := c.Origin
 	offer := func(purpose, command string) { offers = append(offers, "to "+purpose+", run: "+command) }
 	if o.Bootstrap == BootstrapStandby {
+		if len(o.RetainedVolumes) > 0 {
+			offers = append(offers, "to start with the data of the previous cluster, recreate this EtcdCluster without spec.standby")
+		}
 		offer("follow the archive in spec.bootstrap", o.annotateCommand(true))
 		return offers
 	}
-	if len(o.RetainedVolumes) > 0 {
+	if o.hasOneHistory() {
 		offer("start with the data of the previous cluster", o.restoreCommand("volumes"))
+	} else {
+		for _, previous := range o.PreviousClusters[:min(len(o.PreviousClusters), maxOffered)] {
+			offer("start with "+previous.describe(), o.restoreCommand("volume/"+strings.Join(previous.Volumes, ",")))
+		}
 	}
 	for _, uri := range o.Archives {
 		offer("start from the latest point of the continuous backup", o.restoreCommand("'"+strings.ReplaceAll(uri, "'", `'\''`)+"'"))
@@ -105,15 +122,35 @@ func (c Cluster) initialDataOptions() (offers []string) {
 	return offers
 }
 
+// maxOffered is the most previous clusters that a message names.
+const maxOffered = 3
+
+func (p PreviousCluster) describe() string {
+	if p.OfLastMembers {
+		return "the data of the cluster from " + p.Created
+	}
+	return "older data of the cluster from " + p.Created + ", whose last PVCs are gone"
+}
+
+// hasOneHistory reports whether it is clear which volumes have the newest data. Of two clusters, the later one may have started empty.
+func (o PreviousClusterSigns) hasOneHistory() bool {
+	return len(o.PreviousClusters) == 1 && o.PreviousClusters[0].OfLastMembers
+}
+
+// passesOverVolumes reports whether retained volumes may have newer data than the cluster would start with, or may still be in use.
+func (o PreviousClusterSigns) passesOverVolumes() bool {
+	startsWithNewest := o.hasOneHistory() && slices.Equal(o.ChosenVolumes, o.PreviousClusters[0].Volumes)
+	return len(o.RetainedVolumes) > 0 && (o.HasOwnerlessObjects || !startsWithNewest)
+}
+
 // evidenceOfEarlierData returns why the user has to choose the initial data, or empty strings. A member never starts directly on a volume
 // from a backup: its Raft state is stale, so it could vote twice in one term.
 func (c Cluster) evidenceOfEarlierData() (reason, message string) {
-	isDataWanted := c.Origin.Protected || c.Origin.HasOwnerlessObjects
 	switch {
 	case len(c.CopiedVolumes) > 0 && c.Origin.Bootstrap == BootstrapNothing:
 		return reasons.VolumesFromBackup, "PVCs of a previous cluster with this name were restored from a backup, " +
 			"and are not used automatically because their data may be stale: " + progress.JoinNames(c.CopiedVolumes)
-	case isDataWanted && len(c.Origin.RetainedVolumes) > 0:
+	case c.Origin.passesOverVolumes():
 		return reasons.VolumesRetained, "a deleted cluster with this name left PVCs with data, which are not used automatically: " +
 			progress.JoinNames(c.Origin.RetainedVolumes)
 	case c.Origin.Copied:
@@ -145,7 +182,7 @@ func retainedVolumesNote(c Cluster) string {
 	if len(c.Origin.RetainedVolumes) == 0 {
 		return ""
 	}
-	if c.Origin.StartedFromVolumes {
+	if len(c.Origin.ChosenVolumes) > 0 {
 		return "; the data was restored from a volume, and the previous cluster's PVCs remain: " + progress.JoinNames(c.Origin.RetainedVolumes)
 	}
 	return "; no member uses the data that a previous cluster with this name left on " + progress.JoinNames(c.Origin.RetainedVolumes)

@@ -1,6 +1,10 @@
 package plan
 
-import "github.com/cockroachdb/datadriven"
+import (
+	"fmt"
+
+	"github.com/cockroachdb/datadriven"
+)
 
 // parseOrigin parses arguments about a previous cluster with data. The EtcdCluster is prod/demo, with the UID u2.
 func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
@@ -18,12 +22,14 @@ func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
 		c.Origin.Archives = a.Vals
 	case "start-with-error":
 		c.Origin.ChoiceError = a.Vals[0]
-	case "protected":
-		c.Origin.Protected = true
-	case "started-from-volumes":
-		c.Origin.StartedFromVolumes = true
-	case "retained-volumes":
-		c.Origin.RetainedVolumes = a.Vals
+	case "chosen-volumes":
+		c.Origin.ChosenVolumes, c.Origin.CopiedVolume = a.Vals, a.Vals[0]
+	case "restored-volumes":
+		c.Origin.RestoredVolumes = a.Vals
+	case "retained-volumes", "older-volumes": // each argument adds a previous cluster
+		created := fmt.Sprintf("2027-01-0%dT00:00:00Z", 9-len(c.Origin.PreviousClusters))
+		c.Origin.RetainedVolumes = append(c.Origin.RetainedVolumes, a.Vals...)
+		c.Origin.PreviousClusters = append(c.Origin.PreviousClusters, PreviousCluster{created, a.Vals, a.Key == "retained-volumes"})
 	case "start-with":
 		c.Origin.Choice = a.Vals[0]
 	default:

@@ -30,6 +30,17 @@ func adoptVolumes(c Cluster) (Decision, bool) {
 					o.Member))
 		}
 	}
+	return inheritVolumes(c)
+}
+
+// inheritVolumes sets aside the volumes of a previous cluster that c was restored from. From then on, they can expire or be reused.
+func inheritVolumes(c Cluster) (Decision, bool) {
+	for _, volume := range c.Origin.RestoredVolumes {
+		if step := (InheritVolume{volume}); !c.wasRefused(step) {
+			return takeStep(step, reasons.SettingVolumeAside, fmt.Sprintf("setting PVC %s aside: its data is restored, "+
+				"and it expires after %s, once the cluster has all its members", volume, c.KeepSetAsideFor))
+		}
+	}
 	return noDecision()
 }
 

@@ -10,9 +10,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Reuse says whether members that join after a recovery reuse the previous members' volumes. Those volumes are retained, so with one disk
-// per node, or with a storage quota, no new volume can be provisioned. Deleting them is no solution: it would lose the previous data, and a
-// released local disk may never become available again.
+// Reuse says whether members that join after a recovery, or a restore from volumes, reuse the previous members' volumes. Those are
+// retained, so with one disk per node, or with a storage quota, no new volume can be provisioned. Deleting them is no solution: it would
+// lose the previous data, and a released local disk may never become available again.
 type Reuse struct {
 	Recorded   bool     // the status records that no new volumes are available
 	Volumes    []string // volumes that a recovery has set aside, the best first
@@ -144,10 +144,12 @@ func reportRefusedCleanup(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// needsCleanup reports whether u is due for a cleanup Pod. One complete copy of the previous data is kept for KeepSetAsideFor.
+// needsCleanup reports whether u is due for a cleanup Pod. One complete copy of the previous data is kept for KeepSetAsideFor, and until
+// the cluster has all its voters.
 func (c Cluster) needsCleanup(u UnusedData) bool {
 	isCalm := c.HasMemberList && !c.Recovery.isActive() && !c.Recovery.Requested
-	isDispensable := u.Redundant || u.Since >= c.KeepSetAsideFor
+	hasExpired := u.Since >= c.KeepSetAsideFor && c.count(isVoter) >= c.Want
+	isDispensable := u.Redundant || hasExpired
 	isDue := u.Abandoned || (isCalm && isDispensable)
 	return u.Cleanup == CleanupPending && isDue
 }

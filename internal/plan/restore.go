@@ -106,7 +106,7 @@ func awaitRestore(c Cluster) (Decision, bool) {
 		return d, ok
 	}
 	message := fmt.Sprintf("waiting until %s has started from %s%s%s", memberNames(c.Members), cmp.Or(c.Restore.Name, "the snapshot"),
-		memberProblems(c.Members), c.immutableSettingsNote())
+		memberProblems(c.Members)+c.retainedQuotaAdvice(), c.immutableSettingsNote())
 	is := func(reason string) bool { return c.count(func(m Member) bool { return m.LossReason == reason }) > 0 }
 	switch {
 	case c.IsAccessDenied() && c.count(Member.DistrustsOperator) == 0:

@@ -45,7 +45,7 @@ var formingRules = []rule{
 		doc: "Previous cluster with the same name: no cluster is formed while its objects still exist."},
 	{name: "first-data", decide: awaitInitialDataChoice, blocks: allWork,
 		doc: "A new cluster waits for the user to choose its initial data if it or its PVCs come from a backup. It also waits if it finds " +
-			"retained PVCs with its name, and has deletionProtection or follows a deletion with --cascade=orphan."},
+			"retained PVCs with its name."},
 	{name: "restore", decide: checkRestoreSource, blocks: allWork,
 		doc: "A cluster that starts from a snapshot gets no Services and no members until the snapshot is known to be usable."},
 	{name: "objects", decide: applyObjects, does: repairs, mayFail: true, join: alsoInJoin,
@@ -67,11 +67,14 @@ var formingRules = []rule{
 
 var recordRules = []rule{
 	{name: "adopt", decide: adoptVolumes, does: repairs, mayFail: true, join: alsoInJoin,
-		doc: "If the EtcdMember of a voter's volume is gone, it is created again. A volume that no voter uses is set aside."},
+		doc: "If the EtcdMember of a voter's volume is gone, it is created again. A volume that no voter uses is set aside, " +
+			"as are those of a previous cluster after a restore from them."},
 	{name: "recall", decide: restoreRecords, does: records, mayFail: true, join: alsoInJoin,
 		doc: "Restoring a lost status: the member ID and the voter role are read back from the member's PVC."},
 	{name: "grant-late", decide: grantLateMember, does: repairs,
 		doc: "An initial member that has never served is still allowed one start on an empty volume."},
+	{name: "retain-volumes", decide: ensureVolumeRetention, does: records, mayFail: true, join: alsoInJoin,
+		doc: "The ownerReferences of each PVC follow the retention policy. They decide whether it is deleted with the cluster."},
 	{name: "record", decide: alsoForSpares(recordMembers), does: records, join: alsoInJoin,
 		doc: "The ID and the volume of a member are recorded as soon as it responds, and before it can be promoted."},
 	{name: "finish-departure", decide: alsoForSpares(finishDeparture), does: repairs, join: alsoInJoin,
@@ -98,8 +101,6 @@ var urgentRules = []rule{
 		doc: "An autoscaler's recommendation is recorded while all members are healthy and nothing else changes, or if one lacks memory."},
 	{name: "try-again", decide: tryTemplateAgain, does: repairs,
 		doc: "Settings that Kubernetes refused are retried after a while, or as soon as it refuses the previous settings too."},
-	{name: "retain-volumes", decide: ensureVolumeRetention, does: records, mayFail: true, join: alsoInJoin,
-		doc: "The ownerReferences of each PVC follow the retention policy. They decide whether it is deleted with the cluster."},
 	{name: "expand", decide: expandVolumes, does: room, mayFail: true, join: alsoInJoin,
 		doc: "A volume that is smaller than spec.storage.size is expanded if its class allows that, even if its member is unhealthy."},
 	{name: "grow-volumes", decide: growVolumes, does: room, mayFail: true,

@@ -154,6 +154,8 @@ type (
 	EndStartupCheck struct{ Forced bool }
 	// ExpandVolumeOf writes the size that the spec asks for into an EtcdMember. Its volume is then expanded in place.
 	ExpandVolumeOf struct{ Name string }
+	// InheritVolume sets aside a volume of the previous cluster that this one was restored from.
+	InheritVolume struct{ Volume string }
 	// SetVolumeRetention sets whether a volume stays when the cluster is deleted.
 	SetVolumeRetention Ownership
 	// TakeSnapshotNow creates an EtcdSnapshot before the minor version changes.
@@ -276,6 +278,7 @@ func (RecordStartupCheck) step()    {}
 func (EndStartupCheck) step()       {}
 func (ExpandVolumeOf) step()        {}
 func (SetVolumeRetention) step()    {}
+func (InheritVolume) step()         {}
 func (TakeSnapshotNow) step()       {}
 func (RecordDowngrade) step()       {}
 func (EnableDowngrade) step()       {}

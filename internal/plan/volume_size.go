@@ -55,7 +55,7 @@ func isExpanding(m Member) bool {
 }
 
 // ensureVolumeRetention corrects the owner reference of a volume, which decides whether the volume is deleted with the cluster. It comes
-// early among the rules, because the cluster may be deleted at any moment.
+// before members are recorded, and so before the client Service exists: the cluster may be deleted at any moment.
 func ensureVolumeRetention(c Cluster) (Decision, bool) {
 	if len(c.WrongOwners) == 0 {
 		return noDecision()

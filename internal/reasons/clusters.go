@@ -48,8 +48,8 @@ var clusters = []Reason{
 		"never used these copies, and deletes them.", ""},
 	{ClusterFromBackup, "The EtcdCluster was created from a backup or an export, which does not contain the data of etcd. No member starts.",
 		"[Choose a snapshot, or start empty](../operations/velero.md#restore-a-namespace). The message has the commands."},
-	{VolumesRetained, "A new cluster has found volumes of a deleted cluster with its name. No member starts, because it has " +
-		"`deletionProtection`, or the deletion used `--cascade=orphan`.",
+	{VolumesRetained, "A new cluster has found volumes of a deleted cluster with its name. No member starts until a user " +
+		"chooses the data.",
 		"[Start with their data](../operations/storage.md#recover-data-from-a-retained-volume), or start empty with the command in the message."},
 	{VolumesFromBackup, "Volumes of an earlier cluster with the same name were restored from a backup. No member starts on them, because " +
 		"their data may be old, and the new cluster does not start empty while they exist.",

@@ -248,7 +248,7 @@ func inheritedPVC() *corev1.PersistentVolumeClaim {
 
 // Version 0.5 made the EtcdMember the only owner of its PVC. SharePVC adds the cluster, so that the PVC outlives the EtcdMember.
 func TestAnInheritedPVCBelongsToTheCluster(t *testing.T) {
-	c, pvc := plainCluster(), inheritedPVC()
+	c, pvc := withPolicy(v1alpha2.VolumeDelete), inheritedPVC()
 	if resource.IsPVCShared(c, pvc) || resource.IsOwnedPVC(pvc, c.UID) {
 		t.Error("the claim belongs to the cluster before it is shared")
 	}
@@ -299,13 +299,11 @@ func TestAnInheritedPVCCanOutliveTheCluster(t *testing.T) {
 	c, pvc := plainCluster(), inheritedPVC()
 	resource.SharePVC(c, pvc)
 	resource.MarkPVC(inheritedMember(c), pvc)
-	c.Spec.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain}
 	resource.ApplyRetention(c, pvc)
 	if len(pvc.OwnerReferences) > 0 || !resource.IsRetained(pvc) || !resource.IsOwnedPVC(pvc, c.UID) {
 		t.Errorf("the claim does not count as retained for the cluster; its owners are %v", pvc.OwnerReferences)
 	}
-	c.Spec.Storage.PersistentVolumeClaimRetentionPolicy = nil
-	resource.ApplyRetention(c, pvc)
+	resource.ApplyRetention(withPolicy(v1alpha2.VolumeDelete), pvc)
 	if !resource.ControlledBy(pvc, c.UID) || resource.IsRetained(pvc) {
 		t.Errorf("the claim would not be deleted with the cluster: %v", pvc.OwnerReferences)
 	}

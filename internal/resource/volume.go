@@ -107,35 +107,3 @@ func IsOwnedPVC(pvc *corev1.PersistentVolumeClaim, cluster types.UID) bool {
 	}
 	return pvc.Labels[v1alpha2.LabelClusterUID] == string(cluster)
 }
-
-// IsRetained reports whether a PVC stays when its cluster is deleted.
-func IsRetained(pvc metav1.Object) bool {
-	return metav1.GetControllerOf(pvc) == nil &&
-		!slices.ContainsFunc(pvc.GetOwnerReferences(), func(o metav1.OwnerReference) bool { return o.Kind == "EtcdCluster" })
-}
-
-// Retains reports whether the cluster wants a PVC to stay when the cluster is deleted. Of the PVCs that no member uses any more
-// (set aside), only those from scaling down and from recoveries are worth keeping: the latter may have the only copy of the data.
-func Retains(c *v1alpha2.EtcdCluster, pvc metav1.Object) bool {
-	policy := c.Spec.Storage.PersistentVolumeClaimRetentionPolicy
-	useful := !IsSetAside(pvc) || HasPreviousData(pvc) ||
-		slices.Contains([]string{v1alpha2.SetAsideScaledDown, v1alpha2.SetAsideRecovered}, pvc.GetLabels()[v1alpha2.LabelSetAside])
-	policyRetains := policy != nil && policy.WhenDeleted == v1alpha2.VolumeRetain
-	return useful && (c.Spec.DeletionProtection || policyRetains)
-}
-
-// ApplyRetention sets or removes the cluster as the owner of a PVC, as its retention policy says. A retained PVC does not
-// belong to its EtcdMember either, which is deleted with the cluster. Other owners stay.
-func ApplyRetention(c *v1alpha2.EtcdCluster, pvc metav1.Object) {
-	retain := Retains(c, pvc)
-	pvc.SetOwnerReferences(slices.DeleteFunc(slices.Clone(pvc.GetOwnerReferences()), func(o metav1.OwnerReference) bool {
-		return o.UID == c.UID || (retain && o.Kind == "EtcdMember")
-	}))
-	switch {
-	case retain:
-	case metav1.GetControllerOf(pvc) != nil: // Kubernetes accepts only one controller
-		SharePVC(c, pvc)
-	default:
-		pvc.SetOwnerReferences(append(pvc.GetOwnerReferences(), clusterOwner(c)...))
-	}
-}

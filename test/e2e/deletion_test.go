@@ -22,15 +22,15 @@ func TestForegroundDeletionLeavesNothingBehind(t *testing.T) {
 	expectNothingLeft(t, metav1.DeletePropagationForeground)
 }
 
-// expectNothingLeft creates a cluster and deletes it with this propagation policy. The namespace must then have the same objects as
-// before, and no volume may remain.
+// expectNothingLeft creates a cluster with whenDeleted: Delete, and deletes it with this propagation policy. The namespace must then have
+// the same objects as before, and no volume may remain.
 func expectNothingLeft(t *testing.T, cascade metav1.DeletionPropagation) {
 	t.Helper()
 	namespace := testbed.Namespace(t)
 	g := gomega.NewWithT(t)
 	g.Eventually(func() []string { return inventory(t, namespace) }, waitLimit).Should(gomega.ContainElement("configmap/kube-root-ca.crt"))
 	before := inventory(t, namespace)
-	c := newClusterIn(t, namespace, "main")
+	c := newClusterIn(t, namespace, "main", deletedWithVolumes)
 	c.awaitReady(3)
 	c.Expect(len(inventory(t, namespace))).To(gomega.BeNumerically(">", len(before)+9), "the inventory must contain the cluster's objects")
 

@@ -280,6 +280,7 @@ func TestRetainedVolumesAreNotUsedByTheNextCluster(t *testing.T) {
 		w.Expect(list.Items).To(gomega.BeEmpty())
 	})
 	w.create()
+	w.runOffer("start empty")
 	w.awaitReady(3)
 	for name, uid := range first.Volumes {
 		claim := w.claim(strings.TrimPrefix(name, "data-"))

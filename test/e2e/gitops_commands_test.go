@@ -114,7 +114,7 @@ func TestOffersOfAWaitingClusterKeepItsManifest(t *testing.T) {
 	c.writeStoreSecret(store, nil)
 	archive, last := store.Location("main", true), ""
 	for _, purpose := range []string{"start empty", "latest point of the continuous backup", "latest point of the archive in spec.bootstrap"} {
-		c.create(replicas(1), restoredWithOrEmpty(archive))
+		c.create(replicas(1), restoredWithOrEmpty(archive), deletedWithVolumes)
 		inGit := c.get().Spec
 		c.forceSync(inGit, archive)
 		c.runOffer(purpose)

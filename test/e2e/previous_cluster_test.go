@@ -12,7 +12,7 @@ import (
 
 func TestNewClusterUsesNothingOfAPreviousOneWithItsName(t *testing.T) {
 	parallel(t, 3)
-	c := newCluster(t)
+	c := newCluster(t, deletedWithVolumes)
 	c.awaitReady(3)
 	c.put("of", "the first")
 	first, names := c.identity(), c.memberNames()

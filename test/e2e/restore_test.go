@@ -127,6 +127,7 @@ var anonymous = account{}
 // same when they restore a cluster.
 func (c *cluster) recreate(options ...option) {
 	c.t.Helper()
+	c.giveUpVolumes()
 	o := c.get()
 	c.Expect(testbed.Delete(c.ctx, o)).To(gomega.Succeed())
 	c.await("the EtcdCluster is deleted", func() {

@@ -31,7 +31,6 @@ func TestRetainedVolumeIsRestoredWithoutItsPassword(t *testing.T) {
 	class := testbed.ZonalVolumes(t, storagev1.VolumeBindingWaitForFirstConsumer, bed.TwoZones)
 	manifest := []option{replicas(1), encryptedOnly, authenticated, func(o *v1alpha2.EtcdCluster) {
 		o.Spec.Storage.StorageClassName = &class
-		o.Spec.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain}
 	}}
 	c := newClusterWithAuth(t, manifest...)
 	c.awaitReady(1)
@@ -39,7 +38,7 @@ func TestRetainedVolumeIsRestoredWithoutItsPassword(t *testing.T) {
 	c.deleteWith("foreground")
 
 	c.writePassword("root", "root-second")
-	c.create(append(manifest, func(o *v1alpha2.EtcdCluster) { o.Spec.DeletionProtection = true })...)
+	c.create(manifest...)
 	c.awaitNotReady("VolumesRetained", "--from volumes")
 	t.Log(c.runPlugin("restore", c.name, "--from", "volumes", "--apply"))
 	c.awaitReady(1)

@@ -91,8 +91,8 @@ var fieldTests = map[string]fieldTest{
 	"serviceAccountName":                {test: "TestClusterRunsWithAServiceAccountAndThePolicyOfTheManual"},
 	"storage.volumeAttributesClassName": {test: "TestClusterRunsWithAServiceAccountAndThePolicyOfTheManual"},
 
-	"storage.persistentVolumeClaimRetentionPolicy.whenDeleted": podSetting(`"Retain"`, func(w *busyCluster, p *corev1.Pod) {
-		w.Expect(w.claim(p.Name).OwnerReferences).To(gomega.BeEmpty())
+	"storage.persistentVolumeClaimRetentionPolicy.whenDeleted": podSetting(`"Delete"`, func(w *busyCluster, p *corev1.Pod) {
+		w.Expect(w.claim(p.Name).OwnerReferences).NotTo(gomega.BeEmpty())
 	}),
 	"storage.persistentVolumeClaimRetentionPolicy.whenScaled": {test: "TestRetainedVolumesAreNotUsedByTheNextCluster"},
 

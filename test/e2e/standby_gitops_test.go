@@ -303,6 +303,7 @@ func TestStandbyTakesEverySettingAndKnowsOfOtherPrimaries(t *testing.T) {
 	t.Log("the new primary is deleted, and comes back from Git as a standby of the old one")
 	b.Expect(testbed.Delete(b.ctx, b.get())).To(gomega.Succeed())
 	b.awaitCreated(promoted)
+	b.runOffer("follow the archive in spec.bootstrap")
 	b.awaitEnd(a)
 	out, err = b.tryPlugin("promote", b.name)
 	b.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("lacks the data of a newer timeline")), out)

@@ -8,6 +8,7 @@ package e2e
 var suites = map[string][]string{
 	"quick": {
 		"TestApplicationConnectsToASecuredClusterWithItsSecretAndConfigMap",
+		"TestDataAndCAOutliveTheirCluster",
 		"TestDeletedClusterIsRestoredUnderItsName",
 		"TestDeletionLeavesNothingBehind",
 		"TestEveryFieldOfTheSpecHasATest",
@@ -94,6 +95,8 @@ var suites = map[string][]string{
 		"TestOrphanedMembersLoseNoWriteInARestore",
 		"TestPreparationEndsWhenTheQuorumReturns",
 		"TestRetainedVolumeIsRestoredWithoutItsPassword",
+		"TestRestoreFromVolumesFitsIntoAFullQuota",
+		"TestStartingEmptyDeletesNothing",
 		"TestSnapshotWithAuthenticationNeedsNoOldManifest",
 		"TestRestoreAndRecoveryWorkOnEveryKindOfStorage",
 		"TestRestoreGivesTheAccessOfTheSpec",

@@ -219,6 +219,7 @@ func (e *earlierCluster) scaleSaveAndUpgrade(version string) {
 // expectDeletion deletes the cluster, whose objects have the finalizer and the owners of version 0.5.
 func (e *earlierCluster) expectDeletion() {
 	e.t.Helper()
+	e.giveUpVolumes()
 	e.Expect(testbed.Delete(e.ctx, e.get())).To(gomega.Succeed())
 	e.await("the members and their volumes are deleted", func() {
 		e.Expect(e.members()).To(gomega.BeEmpty())

@@ -82,7 +82,7 @@ var Table = []Feature{
 	{Name: Network, Fields: []string{"networkPolicy", "clientService", "exposeWithoutAuthentication"}, TurnOn: limitTraffic},
 	{Name: Tuning, Fields: []string{"options", "additionalMetadata", "imageRepository", "imageTagSuffix", "extraArgs", "env"}, TurnOn: tune},
 	{
-		Name: Retention, TurnOn: retainVolumes,
+		Name: Retention, TurnOn: deleteVolumes,
 		Fields: []string{"deletionProtection", "storage.replacedVolumeTTLSeconds", "storage.persistentVolumeClaimRetentionPolicy"},
 	},
 
@@ -124,8 +124,8 @@ func tune(c *cluster) {
 	c.Spec.AdditionalMetadata = &v1alpha2.AdditionalMetadata{Labels: map[string]string{"team": "shop"}}
 }
 
-func retainVolumes(c *cluster) {
-	c.Spec.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain}
+func deleteVolumes(c *cluster) {
+	c.Spec.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeDelete}
 }
 
 func keepApart(c *cluster) {

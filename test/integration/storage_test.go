@@ -46,7 +46,7 @@ func TestRetentionPolicyWorksAsInAStatefulSet(t *testing.T) {
 	o := object(t, "EtcdCluster", ns, "demo", `{version: 3.6.16}`)
 	create(t, o)
 	const field = "persistentVolumeClaimRetentionPolicy"
-	if err := change(t, o, `storage: {`+field+`: {whenDeleted: Retain}}`); err != nil {
+	if err := change(t, o, `storage: {`+field+`: {}}`); err != nil {
 		t.Fatal(err)
 	}
 	var c v1alpha2.EtcdCluster
@@ -54,7 +54,7 @@ func TestRetentionPolicyWorksAsInAStatefulSet(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := c.Spec.Storage.PersistentVolumeClaimRetentionPolicy
-	if p.WhenDeleted != v1alpha2.VolumeRetain || p.WhenScaled != v1alpha2.VolumeDelete {
+	if p.WhenDeleted != "" || p.WhenScaled != v1alpha2.VolumeDelete {
 		t.Errorf("the policy is %+v", p)
 	}
 	expectRefusal(t, change(t, o, `storage: {`+field+`: {whenScaled: Keep}}`), "Unsupported value")

@@ -110,9 +110,10 @@ func checkTakeOver(t *testing.T, old inheritedObjects) {
 	g.Expect(kube.Get(t.Context(), key(old.pod), pod)).To(Succeed())
 	g.Expect(pod.UID).To(Equal(old.pod.UID), "the Pod was created again")
 	g.Expect(pod.Labels).To(HaveKeyWithValue(v1alpha2.LabelClusterUID, string(c.UID)))
-	g.Expect(kube.Get(t.Context(), key(old.claim), claim)).To(Succeed())
-	g.Expect(metav1.GetControllerOf(claim)).To(HaveValue(HaveField("UID", m.UID)), "the earlier operator would refuse the volume")
-	g.Expect(claim.OwnerReferences).To(ContainElement(HaveField("UID", c.UID)))
+	g.Eventually(func(g Gomega) {
+		g.Expect(kube.Get(t.Context(), key(old.claim), claim)).To(Succeed())
+		g.Expect(claim.OwnerReferences).To(BeEmpty(), "the volume would be deleted with the cluster")
+	}).Should(Succeed())
 	g.Eventually(func(g Gomega) {
 		service := &corev1.Service{}
 		g.Expect(kube.Get(t.Context(), key(old.service), service)).To(Succeed())

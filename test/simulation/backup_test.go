@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -116,6 +115,14 @@ func (w *world) startEmpty() {
 	w.must(w.store.Update(w.t.Context(), c))
 }
 
+func (w *world) deleteVolumesWithCluster() {
+	w.t.Helper()
+	w.change(func(s *v1alpha2.EtcdClusterSpec) {
+		s.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeDelete}
+	})
+	w.waitFor("the cluster is ready", w.ready)
+}
+
 // createAgain deletes the EtcdCluster, creates it with its spec and these annotations, and waits until it asks for a decision.
 func (w *world) createAgain(annotations map[string]string, reason string) {
 	w.t.Helper()
@@ -138,6 +145,7 @@ func (w *world) createAgain(annotations map[string]string, reason string) {
 func TestEachCopyOfAClusterWaitsForItsOwnDecision(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
+	w.deleteVolumesWithCluster()
 	for range 2 {
 		w.createAgain(w.cluster().Annotations, "ClusterFromBackup")
 		w.startEmpty()
@@ -145,18 +153,13 @@ func TestEachCopyOfAClusterWaitsForItsOwnDecision(t *testing.T) {
 	}
 }
 
-// The simulation has no admission policy, so a tool can delete the cluster and create it again.
-func TestReplacedProtectedClusterKeepsItsVolumesAndWaits(t *testing.T) {
+func TestRecreatedClusterKeepsItsVolumesAndWaits(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
-	c := w.cluster()
-	c.Spec.DeletionProtection = true
-	w.must(w.store.Update(t.Context(), c))
-	w.waitFor("no volume has an owner", func() bool {
-		return !slices.ContainsFunc(w.claims(), func(c corev1.PersistentVolumeClaim) bool { return len(c.OwnerReferences) > 0 })
-	})
 	w.createAgain(nil, "VolumesRetained")
-	if n := len(w.claims()); n != 3 {
-		t.Errorf("%d of 3 volumes are left", n)
+	w.startEmpty()
+	w.waitFor("an empty cluster is ready", w.ready)
+	if n := len(w.claims()); n != 6 {
+		t.Errorf("got %d volumes, want those of both clusters", n)
 	}
 }

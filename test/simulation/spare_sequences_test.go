@@ -40,6 +40,7 @@ func TestSpareGivesItsNodeToAVoterThatTheQuorumNeeds(t *testing.T) {
 func TestSpareFollowsTheRetentionPolicy(t *testing.T) {
 	w := newWorld(t, 1)
 	runningWithSpare(w)
+	w.deleteVolumesWithCluster()
 	for _, retained := range []bool{true, false} {
 		w.change(func(s *v1alpha2.EtcdClusterSpec) { s.DeletionProtection = retained })
 		if w.waitFor("the cluster is ready", w.ready); resource.IsRetained(w.claimOf(w.cluster().Status.Spare.Name)) != retained {

@@ -59,7 +59,7 @@ var specChanges = []specChange{
 		`medium: Memory`,
 		`storageClassName: ` + secondClass,
 		`replacedVolumeTTLSeconds: 60`,
-		`persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}`,
+		`persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Retain}`,
 	}},
 	{at: "storage", oneWay: true, patches: []string{`volumeAttributesClassName: fast`}}, // a PVC keeps its class
 	{at: "options", patches: []string{

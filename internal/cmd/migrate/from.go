@@ -196,7 +196,8 @@ func (f *copier) create(ctx context.Context, file upload.File) error {
 	if err := f.api.Create(ctx, f.cluster); err != nil {
 		return fmt.Errorf("create EtcdCluster %s: %w", f.to, err)
 	}
-	return nil
+	_, err := remote.ConfirmInitialData(ctx, f.api, f.cluster)
+	return err
 }
 
 // restore starts the new cluster from the snapshot, and compares it with the old etcd.

@@ -13,8 +13,9 @@ import (
 
 func retainedPVC(name, cluster, uid string) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-		Namespace: "default", Name: name, Annotations: map[string]string{v1alpha2.AnnotationMemberID: "1"},
-		Labels: map[string]string{v1alpha2.LabelCluster: cluster, v1alpha2.LabelClusterUID: uid, v1alpha2.LabelMember: name},
+		Namespace: "default", Name: name,
+		Annotations: map[string]string{v1alpha2.AnnotationMemberID: "1", v1alpha2.AnnotationClaimName: name},
+		Labels:      map[string]string{v1alpha2.LabelCluster: cluster, v1alpha2.LabelClusterUID: uid, v1alpha2.LabelMember: name},
 	}}
 }
 
@@ -40,6 +41,25 @@ func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 			retainedPVC("c", "twice", "2"), retainedPVC("d", "twice", "3"))
 		if got := fmt.Sprint(env.run(t, strings.Fields("restore "+args)...)); !strings.Contains(got, want) {
 			t.Errorf("%s: %q is missing in:\n%s", args, want, got)
+		}
+	}
+}
+
+func TestDoctorListsTheVolumesOfDeletedClusters(t *testing.T) {
+	s := demoState(3)
+	env := testEnv{state: s}
+	orphan := &v1alpha2.EtcdMember{ObjectMeta: retainedPVC("serving", "orphaned", "3").ObjectMeta}
+	env.objects = append(env.objects, retainedPVC("a", "old", "1"), retainedPVC("b", "old", "1"), retainedPVC("c", "demo", "2"),
+		retainedPVC("own", "demo", string(s.Cluster.UID)), retainedPVC("serving", "orphaned", "3"), orphan)
+	for args, want := range map[string][]string{"doctor": {"a b", "c"}, "doctor demo": {"c"}} {
+		out, _ := env.run(t, strings.Fields(args)...)
+		for _, pvcs := range want {
+			if !strings.Contains(out, "kubectl -n default delete pvc "+pvcs+" && ") {
+				t.Errorf("%s: no command deletes %s:\n%s", args, pvcs, out)
+			}
+		}
+		if strings.Count(out, "delete pvc") != len(want) {
+			t.Errorf("%s: more than %q would be deleted:\n%s", args, want, out)
 		}
 	}
 }

@@ -83,7 +83,7 @@ func addMember(s *observe.State, i int) {
 		Grant:       &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, VolumeUID: volume},
 	}
 	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-		Namespace: o.Namespace, Name: resource.PVCName(o.Name), Labels: o.Labels, UID: types.UID(volume), OwnerReferences: o.OwnerReferences,
+		Namespace: o.Namespace, Name: resource.PVCName(o.Name), Labels: o.Labels, UID: types.UID(volume),
 	}}
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: o.Name, Labels: o.Labels},

@@ -24,7 +24,8 @@ func (s *clusterState) updateMetadata() *step {
 	}
 	for _, o := range all {
 		changed, ok := o.DeepCopyObject().(client.Object)
-		if ok && resource.ControlledBy(o, s.cluster.UID) && resource.AddMetadata(s.cluster, changed) {
+		isOurs := resource.ControlledBy(o, s.cluster.UID) || resource.IsRetained(o)
+		if ok && isOurs && resource.AddMetadata(s.cluster, changed) {
 			return &step{
 				description: "update the labels and annotations of " + kindOf(o) + " " + o.GetName(),
 				run:         func(ctx context.Context, r *Reconciler) error { return r.update(ctx, changed) },

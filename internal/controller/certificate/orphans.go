@@ -38,18 +38,3 @@ func unlessOrphansServe(due func(*plane) *step) func(*plane) *step {
 		return due(p)
 	}
 }
-
-// keepCAOfOrphans puts the CA of orphaned members into the Secret for a new CA, so that their clients need no new certificates.
-func (r *Reconciler) keepCAOfOrphans(ctx context.Context, p *plane, secret *corev1.Secret) error {
-	if !p.hasOrphans {
-		return nil
-	}
-	previous := &corev1.Secret{}
-	if err := r.APIReader.Get(ctx, client.ObjectKeyFromObject(secret), previous); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("get Secret %s: %w", secret.Name, err)
-	}
-	if len(parseCAs(previous)) > 0 {
-		secret.Data = previous.Data
-	}
-	return nil
-}

@@ -123,7 +123,7 @@ func (p *plane) createCA(before *caSecret, durations v1alpha2.AutoCertificates) 
 		if before == nil {
 			secret := resource.CertificateSecret(p.cluster, name, "")
 			secret.Data = data
-			if err := r.keepCAOfOrphans(ctx, p, secret); err != nil {
+			if err := r.keepPreviousCA(ctx, p, secret); err != nil {
 				return err
 			}
 			return r.create(ctx, secret)

@@ -36,8 +36,9 @@ type clusterState struct {
 	applications []*application                                  // ordered by the names of their Secrets
 	connection   *corev1.ConfigMap                               // <cluster>-connection, where clients read the CAs; nil if it is missing
 
-	balancerAddresses []string // names and IP addresses that a load balancer has given the client Service
-	hasOrphans        bool     // members of a previous cluster with this name still serve
+	balancerAddresses  []string // names and IP addresses that a load balancer has given the client Service
+	hasOrphans         bool     // members of a previous cluster with this name still serve
+	hasRetainedVolumes bool     // a PVC of this cluster, or of a previous one with its name, outlives its cluster
 }
 
 // member is one etcd member. Its EtcdMember may not exist yet.
@@ -60,7 +61,8 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 		return s, nil
 	}
 	return s, errors.Join(s.readOwnObjects(ctx, from), s.readMembers(ctx, from), s.readSpecSecrets(ctx, r.APIReader),
-		s.readCertificates(ctx, r.APIReader), s.readApplications(ctx, names, r.APIReader), s.readBalancer(ctx, from), s.readOrphans(ctx, from))
+		s.readCertificates(ctx, r.APIReader), s.readApplications(ctx, names, r.APIReader), s.readBalancer(ctx, from), s.readOrphans(ctx, from),
+		s.readRetainedVolumes(ctx, from))
 }
 
 // isIdle reports whether there is nothing to do: the cluster is being deleted, or neither has nor should have TLS.

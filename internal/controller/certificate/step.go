@@ -1,6 +1,7 @@
 package certificate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -83,10 +84,7 @@ func nextStep(s *clusterState, planes []*plane) *step {
 			}
 		}
 	}
-	if step := s.deleteUnneeded(planes); step != nil {
-		return step
-	}
-	return s.updateMetadata()
+	return cmp.Or(s.retainCAs(), s.deleteUnneeded(planes), s.updateMetadata())
 }
 
 // recordPresentedCertificates writes into the certificate Secret of a member which certificate the member presents.

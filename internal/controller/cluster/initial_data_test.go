@@ -31,6 +31,7 @@ func newOrphans() *orphans {
 	o.member.Status = v1alpha2.EtcdMemberStatus{MemberID: "a1", IsVoter: true}
 	o.pod = resource.Pod(o.member, resource.PodIntent{})
 	o.others = []client.Object{resource.PVC(o.member), resource.ClientService(old)}
+	o.others[0].GetAnnotations()[v1alpha2.AnnotationMemberID] = "a1"
 	for _, object := range append(o.others, o.member) {
 		object.SetOwnerReferences(nil)
 	}

@@ -62,6 +62,9 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 		r.recordDefaultPolicy(s, st)
 		setToken(s, st)
 		st.FirstData = chosen
+		if names := s.ChosenVolumes(); len(names) > 0 {
+			st.RestoredVolumes = &v1alpha2.RestoredVolumesStatus{Names: names}
+		}
 		st.FirstDataChosen = chosen != nil ||
 			s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.InitialDataChoice(string(s.Cluster.UID), true)
 	})

@@ -118,7 +118,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.FormAgain:
 		return r.rebootstrap(ctx, s)
 	case plan.RecordReuse:
-		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
+		return r.recordReuse(ctx, s)
 	case plan.CreateHeir: // a new member that reuses a set-aside PVC
 		avoid := observe.AvoidedPlaces(observed)
 		intent := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: avoid, ReusableVolume: s.FindPVC(step.Volume)}
@@ -211,6 +211,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 		return r.restoreRecord(ctx, s.Find(step.Name))
 	case plan.SetAside:
 		return r.setAside(ctx, s, s.FindPVC(step.Volume))
+	case plan.InheritVolume:
+		return r.inheritVolume(ctx, s, s.FindRetainedVolume(step.Volume))
 	case plan.SetVolumeRetention:
 		return r.setRetention(ctx, s, step)
 	case plan.DropVolume:

@@ -48,6 +48,24 @@ func (r *Reconciler) setAside(ctx context.Context, s *observe.State, pvc *corev1
 	return nil
 }
 
+// inheritVolume sets a volume of the previous cluster aside, after this cluster was restored from it.
+func (r *Reconciler) inheritVolume(ctx context.Context, s *observe.State, pvc *corev1.PersistentVolumeClaim) error {
+	changed := pvc.DeepCopy()
+	resource.InheritRestored(s.Cluster, changed, r.Now())
+	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
+		return fmt.Errorf("set aside volume %s: %w", pvc.Name, err)
+	}
+	return nil
+}
+
+// recordReuse records that new members get no new volumes.
+func (r *Reconciler) recordReuse(ctx context.Context, s *observe.State) error {
+	if s.Cluster.Status.Recovery != nil {
+		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
+	}
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.RestoredVolumes.Reused = true })
+}
+
 // setRetention sets or removes the ownerReference of a PVC, so that it is deleted with the cluster or retained.
 func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step plan.SetVolumeRetention) error {
 	pvc := s.FindPVC(step.Volume)
@@ -85,5 +103,5 @@ func (r *Reconciler) warnRetainedVolumes(s *observe.State) {
 	}
 	r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, reasons.VolumesNotUsed, "Found",
 		"the cluster %s, and does not use the volumes of a previous cluster with the same name: %s; "+
-			"docs/operations/storage.md explains how to recover their data", start, strings.Join(s.RetainedVolumes, ", "))
+			"docs/operations/storage.md explains how to recover their data", start, strings.Join(s.RetainedVolumeNames(), ", "))
 }

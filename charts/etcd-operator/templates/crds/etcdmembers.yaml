@@ -2215,10 +2215,10 @@ spec:
                       existing volumes.
                     properties:
                       whenDeleted:
-                        default: Delete
-                        description: WhenDeleted applies to the volumes that exist
-                          when the EtcdCluster is deleted. With Retain, their PersistentVolumeClaims
-                          have no owner reference, so they stay.
+                        description: 'WhenDeleted applies to the volumes that exist
+                          when the EtcdCluster is deleted. Default: Retain. Their
+                          PersistentVolumeClaims and the operator''s CAs then have
+                          no owner reference, so they stay.'
                         enum:
                         - Delete
                         - Retain

@@ -25,7 +25,8 @@ func doctorCommand(s *cli.Session) *cobra.Command {
 		Short: "Check a cluster for problems and risks",
 		Long: fmt.Sprintf(`Check a cluster for problems and risks: %d checks of its members, nodes, disks, network, certificates, versions and
 backups. Without a name, check all clusters of the namespace, and show the worst first. For more than %d clusters, use
-the recorded status instead of querying the members.
+the recorded status instead of querying the members. Also list the PVCs of deleted clusters, with the command that
+deletes them.
 
 Exit codes:
   0  no problem and no warning

@@ -37,6 +37,8 @@ type Report struct {
 type ReportList struct {
 	metav1.TypeMeta `json:",inline"`
 	Items           []Report `json:"items"`
+	// Retained lists the data that deleted clusters have left.
+	Retained []RetainedData `json:"retained,omitempty"`
 	// Note says what was left out for all clusters.
 	Note string `json:"note,omitempty"`
 
@@ -168,7 +170,10 @@ func (l ReportList) Text(p ui.Page) string {
 		}
 	}
 	if len(l.Items) == 0 {
-		return "There is no EtcdCluster here; use -A for all namespaces.\n"
+		b.WriteString("There is no EtcdCluster here; use -A for all namespaces.\n")
+	}
+	for _, r := range l.Retained {
+		b.WriteString("\n" + r.text(p))
 	}
 	if l.Note != "" {
 		b.WriteString("\n" + p.Field("Note", l.Note, ui.Dim))

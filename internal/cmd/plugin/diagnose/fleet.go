@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -42,7 +43,15 @@ func examineAll(ctx context.Context, s *cli.Session, args []string, all, live bo
 	}
 	d, err := examine(ctx, s, obs, key)
 	list.Items = append(list.Items, d)
+	list.addRetained(ctx, obs.Reader, nil, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: key.Name})
 	return list, err
+}
+
+func (l *ReportList) addRetained(ctx context.Context, from client.Reader, known []v1alpha2.EtcdCluster, options ...client.ListOption) {
+	var err error
+	if l.Retained, err = findRetainedData(ctx, from, known, options...); err != nil {
+		l.Note = strings.TrimPrefix(l.Note+"; cannot look for the PVCs of deleted clusters: "+remote.ShortError(err), "; ")
+	}
 }
 
 // addClusters adds a report for each cluster, the worst first.
@@ -63,6 +72,7 @@ func (l *ReportList) addClusters(ctx context.Context, s *cli.Session, obs *remot
 	} else {
 		l.addRecorded(ctx, remote.ShareLists(obs.Reader, namespace), clusters, s.Clock.Now())
 	}
+	l.addRetained(ctx, obs.Reader, clusters, client.InNamespace(namespace))
 	slices.SortStableFunc(l.Items, func(a, b Report) int { return cmp.Compare(a.rank(), b.rank()) })
 	return ctx.Err()
 }

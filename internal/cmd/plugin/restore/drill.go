@@ -120,8 +120,7 @@ func (r *recoverOptions) restoreOfCopy(original string) *restoreOptions {
 		adjust: func(spec *v1alpha2.EtcdClusterSpec) { // the copy has no clients, and leaves nothing behind
 			spec.ClientService = nil
 			spec.ExposeWithoutAuthentication = false
-			spec.Storage.PersistentVolumeClaimRetentionPolicy = nil
-			spec.DeletionProtection = false
+			resource.GiveUpData(spec)
 		},
 	}
 }

@@ -37,6 +37,14 @@ func TestTheCopyOfADrillIsAsProtectedAsItsOriginal(t *testing.T) {
 	NewWithT(t).Expect(r.notes).To(BeEmpty())
 }
 
+func TestTheCopyOfADrillLeavesNoVolumes(t *testing.T) {
+	copied := &v1alpha2.EtcdCluster{}
+	(&recoverOptions{}).restoreOfCopy("demo").adjust(&copied.Spec)
+	if resource.RetainsData(copied) {
+		t.Error("the PVCs with the copied data would stay")
+	}
+}
+
 func TestADrillDeletesJustEnoughVolumesToLoseTheQuorum(t *testing.T) {
 	g := NewWithT(t)
 	for members, survivors := range map[int]int{2: 1, 3: 1, 4: 2, 5: 2} {

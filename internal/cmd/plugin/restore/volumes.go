@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -16,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -107,25 +106,23 @@ func (r *restoreOptions) checkVolumeUsers(members []v1alpha2.EtcdMember, names [
 func lastVolumes(
 	all []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember, cluster string,
 ) ([]corev1.PersistentVolumeClaim, error) {
-	byUID := map[string][]corev1.PersistentVolumeClaim{}
-	for _, pvc := range all {
-		hasServed := pvc.Annotations[v1alpha2.AnnotationMemberID] != ""
-		if pvc.Labels[v1alpha2.LabelCluster] == cluster && hasServed && !resource.IsSetAside(&pvc) {
-			uid := pvc.Labels[v1alpha2.LabelClusterUID]
-			byUID[uid] = append(byUID[uid], pvc)
+	var own []*corev1.PersistentVolumeClaim
+	for i := range all {
+		if all[i].Labels[v1alpha2.LabelCluster] == cluster {
+			own = append(own, &all[i])
 		}
 	}
-	groups := slices.Collect(maps.Values(byUID))
+	groups := slices.DeleteFunc(resource.GroupByCluster(own), func(v resource.ClusterVolumes) bool { return !v.OfLastMembers })
 	switch len(groups) {
 	case 0:
 		return nil, fmt.Errorf("there is no retained PVC of a cluster named %s: name others with --from volume/PVC", cluster)
 	case 1:
-		return groups[0], nil
+		return namedVolumes(all, groups[0].Newest)
 	}
 	var choices []string
 	for _, g := range groups {
 		choices = append(choices, fmt.Sprintf("created %s, %s: --from %s%s",
-			ui.Time(g[0].CreationTimestamp.Time), useOf(g, members), volumePrefix, strings.Join(pvcNames(g), ",")))
+			ui.Time(g.Created), useOf(g.Newest, members), volumePrefix, strings.Join(g.Newest, ",")))
 	}
 	slices.Sort(choices)
 	return nil, fmt.Errorf("%d clusters with the name %s have volumes, and a later one may have started empty. Choose one:\n%s",
@@ -133,10 +130,10 @@ func lastVolumes(
 }
 
 // useOf says who uses the volumes of one cluster.
-func useOf(pvcs []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember) string {
+func useOf(pvcs []string, members []v1alpha2.EtcdMember) string {
 	for i := range members {
 		switch m := &members[i]; {
-		case !slices.Contains(pvcNames(pvcs), resource.PVCNameOf(m)), resource.IsCopiedMember(m):
+		case !slices.Contains(pvcs, resource.PVCNameOf(m)), resource.IsCopiedMember(m):
 		case metav1.GetControllerOf(m) != nil:
 			return "in use by the current cluster"
 		default:
@@ -179,20 +176,19 @@ func (r *restoreOptions) specForVolumes() error {
 	spec.Storage.StorageClassName = pvc.StorageClassName
 	spec.Storage.VolumeAttributesClassName = resource.AttributesClassOf(&r.volumes[0])
 	r.note("the cluster has 3 members and no deletionProtection, and will not manage the users in the data: " +
-		"if you have the old manifest, apply it with deletionProtection before this command")
+		"if you have the old manifest, apply it before this command")
 	r.requireCertificates("the data may have authentication enabled")
 	return nil
 }
 
-// confirmVolumes confirms the initial data of a new cluster. Otherwise the operator would find the retained PVCs, and wait for a decision.
+// confirmVolumes lets a new cluster start beside the retained PVCs of a previous one, because the user has named its data.
 func (r *restoreOptions) confirmVolumes(ctx context.Context, created *v1alpha2.EtcdCluster) error {
-	if r.volumes == nil || r.DryRun {
+	if r.DryRun {
 		return nil
 	}
-	decided := created.DeepCopy()
-	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(created.UID), true))
-	if err := r.kube.Patch(ctx, decided, client.MergeFrom(created), cli.FieldOwner); err != nil {
-		return fmt.Errorf("EtcdCluster %s is created, but may wait until you repeat this command: %w", created.Name, err)
+	retained, err := remote.ConfirmInitialData(ctx, r.kube, created, cli.FieldOwner)
+	if len(retained) > 0 && r.volumes == nil {
+		r.note("a previous cluster with this name may have newer data on %s; these PVCs stay", strings.Join(retained, ", "))
 	}
-	return nil
+	return err
 }

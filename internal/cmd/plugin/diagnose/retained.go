@@ -1,0 +1,84 @@
+package diagnose
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// RetainedData is what a deleted cluster has left. Nothing but a user deletes it.
+type RetainedData struct {
+	Cluster   string `json:"cluster"`
+	Namespace string `json:"namespace"`
+	// Created is when the oldest PVC was created.
+	Created time.Time `json:"created"`
+	Volumes []string  `json:"volumes"`
+	// DeleteCommand deletes the PVCs, and the CAs unless a later cluster has taken them over.
+	DeleteCommand string `json:"deleteCommand"`
+}
+
+// findRetainedData returns the PVCs of deleted clusters, except those that orphaned members still use. known are clusters that exist.
+func findRetainedData(
+	ctx context.Context, from client.Reader, known []v1alpha2.EtcdCluster, options ...client.ListOption,
+) (all []RetainedData, _ error) {
+	pvcs, err := remote.RetainedVolumes(ctx, from, options...)
+	if pvcs = withoutVolumesOf(pvcs, known, nil); err != nil || len(pvcs) == 0 {
+		return nil, err
+	}
+	// A cluster may have been created since known was read.
+	clusters, err := remote.ListClusters(ctx, from, (&client.ListOptions{}).ApplyOptions(options).Namespace)
+	if err != nil {
+		return nil, err
+	}
+	var members v1alpha2.EtcdMemberList
+	if err := from.List(ctx, &members, options...); err != nil {
+		return nil, fmt.Errorf("list EtcdMembers: %w", err)
+	}
+	pvcs = withoutVolumesOf(pvcs, clusters, members.Items)
+	for _, v := range resource.GroupByCluster(pvcs) {
+		all = append(all, RetainedData{
+			Cluster: v.Cluster, Namespace: v.Namespace, Created: v.Created.UTC(), Volumes: v.All, DeleteCommand: deleteCommand(v),
+		})
+	}
+	return all, nil
+}
+
+// withoutVolumesOf leaves out the PVCs of these clusters, and of the clusters of these members.
+func withoutVolumesOf(
+	pvcs []*corev1.PersistentVolumeClaim, clusters []v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember,
+) []*corev1.PersistentVolumeClaim {
+	inUse := map[string]bool{}
+	for i := range clusters {
+		inUse[string(clusters[i].UID)] = true
+	}
+	for i := range members {
+		inUse[members[i].Labels[v1alpha2.LabelClusterUID]] = true
+	}
+	return slices.DeleteFunc(pvcs, func(pvc *corev1.PersistentVolumeClaim) bool { return inUse[pvc.Labels[v1alpha2.LabelClusterUID]] })
+}
+
+func deleteCommand(v resource.ClusterVolumes) string {
+	kubectl := "kubectl -n " + v.Namespace
+	pvcs := strings.Join(v.All, " ")
+	return strings.Join([]string{
+		fmt.Sprintf("%s annotate --overwrite pvc %s %s=true", kubectl, pvcs, v1alpha2.AnnotationAllowDeletion),
+		fmt.Sprintf("%s delete pvc %s", kubectl, pvcs),
+		fmt.Sprintf("%s delete secret -l %s=%s", kubectl, v1alpha2.LabelClusterUID, v.UID),
+	}, " && ")
+}
+
+func (r RetainedData) text(p ui.Page) string {
+	found := fmt.Sprintf("PVCs of a deleted cluster, in use from %s: %s", ui.Time(r.Created), strings.Join(r.Volumes, ", "))
+	return fmt.Sprintf("%s (%s)\n", p.Paint(r.Cluster, ui.Bold), r.Namespace) + p.Field("Retained", found, ui.Plain) +
+		p.Field("", "They may have the only copy of its data. If you no longer need that, run:", ui.Plain) + r.DeleteCommand + "\n"
+}

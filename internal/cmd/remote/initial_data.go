@@ -1,0 +1,55 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// RetainedVolumes returns the PVCs that outlive their clusters. It leaves out those that are being deleted.
+func RetainedVolumes(ctx context.Context, from client.Reader, options ...client.ListOption) ([]*corev1.PersistentVolumeClaim, error) {
+	var list corev1.PersistentVolumeClaimList
+	if err := from.List(ctx, &list, append(options, client.HasLabels{v1alpha2.LabelMember})...); err != nil {
+		return nil, fmt.Errorf("list PersistentVolumeClaims: %w", err)
+	}
+	var retained []*corev1.PersistentVolumeClaim
+	for i := range list.Items {
+		if pvc := &list.Items[i]; resource.IsRetainedVolume(pvc) && pvc.DeletionTimestamp == nil {
+			retained = append(retained, pvc)
+		}
+	}
+	return retained, nil
+}
+
+// ConfirmInitialData lets a cluster start that a command has just created from data of the user's choice. Beside the retained PVCs of a
+// previous cluster, the operator would otherwise wait for that choice. It returns the names of these PVCs.
+func ConfirmInitialData(ctx context.Context, c client.Client, created *v1alpha2.EtcdCluster, options ...client.PatchOption) ([]string, error) {
+	pvcs, err := RetainedVolumes(ctx, c, client.InNamespace(created.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: created.Name})
+	if apierrors.IsForbidden(err) { // if the cluster waits, its status names the command
+		return nil, nil
+	}
+	if len(pvcs) > 0 {
+		decided := created.DeepCopy()
+		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(created.UID), true))
+		err = c.Patch(ctx, decided, client.MergeFrom(created), options...)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("EtcdCluster %[1]s is created, but may wait for your choice of data (kubectl etcd status %[1]s): %[2]w",
+			created.Name, err)
+	}
+	var names []string
+	for _, pvc := range pvcs {
+		names = append(names, pvc.Name)
+	}
+	slices.Sort(names)
+	return names, nil
+}
