@@ -63,6 +63,7 @@ func (w *world) claims() []corev1.PersistentVolumeClaim {
 func TestNoMemberStartsFromARestoredNamespace(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
+	w.deleteVolumesWithCluster()
 	copies := w.backUp()
 	for _, claim := range w.claims() {
 		claim.Finalizers = nil // the data outlives the PVC, as in a snapshot of the storage

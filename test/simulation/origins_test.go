@@ -122,6 +122,9 @@ func (r *randomHistory) promote() {
 	}
 	c := r.cluster()
 	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationPromote, request)
+	if request == v1alpha2.PromoteForce && r.set.Has(features.Auth) { // the primary has no users
+		metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationOverwriteAccess, resource.OverwriteRequest(c, v1alpha2.OverwriteAll))
+	}
 	r.must(r.store.Update(r.t.Context(), c))
 }
 

@@ -331,9 +331,11 @@ func TestPatchWaitsForDeletionsWithOnDelete(t *testing.T) {
 	runningWithPatches(w)
 	w.change(func(s *clusterSpec) { s.UpdateStrategy.Type = v1alpha2.UpdateOnDelete })
 	reachPatchRun(w)
+	isDue := func() bool { return w.reason() == "AwaitingPodDeletion" }
+	w.waitFor("the patch has begun", isDue)
 	for _, m := range w.members() {
 		w.linger(7 * time.Hour)
-		w.waitFor("a deletion is due", func() bool { return w.reason() == "AwaitingPodDeletion" })
+		w.waitFor("a deletion is due", isDue)
 		w.deletePod(m.Name)
 	}
 	w.awaitPatch(isPatched)

@@ -236,6 +236,7 @@ func isOnlyMemberReplaced(w *world) bool {
 }
 
 func deleteWhileGrowing(w *world) {
+	w.deleteVolumesWithCluster()
 	w.scale(5)
 	w.waitFor("another member is created", func() bool { return len(w.watchdog.memberUIDs) == 4 })
 	w.watchdog.disabled = true
