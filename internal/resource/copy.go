@@ -67,7 +67,7 @@ var noPruneAnnotations = map[string]string{
 	"helm.sh/resource-policy":            "keep",
 }
 
-// preventPruning sets noPruneAnnotations on a PVC or a retained CA. Values that others have set stay.
+// preventPruning sets noPruneAnnotations on a PVC or a CA. Values that others have set stay.
 func preventPruning(pvc metav1.Object) {
 	annotations := maps.Clone(noPruneAnnotations)
 	maps.Copy(annotations, pvc.GetAnnotations())

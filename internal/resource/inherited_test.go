@@ -256,7 +256,7 @@ func TestAnInheritedPVCBelongsToTheCluster(t *testing.T) {
 	shared := pvc.DeepCopy()
 	resource.SharePVC(c, pvc)
 	resource.ApplyRetention(c, pvc)
-	if diff := cmp.Diff(shared, pvc); diff != "" {
+	if diff := cmp.Diff(shared.OwnerReferences, pvc.OwnerReferences); diff != "" {
 		t.Errorf("a second ShareClaim or ApplyRetention changes the owners:\n%s", diff)
 	}
 	if !resource.IsPVCShared(c, pvc) || !resource.IsOwnedPVC(pvc, c.UID) || resource.IsRetained(pvc) || resource.IsCopy(pvc) {

@@ -53,9 +53,9 @@ func SetRetained(c *v1alpha2.EtcdCluster, o metav1.Object, retain bool) {
 	o.SetOwnerReferences(slices.DeleteFunc(slices.Clone(o.GetOwnerReferences()), func(owner metav1.OwnerReference) bool {
 		return owner.UID == c.UID || (retain && owner.Kind == "EtcdMember")
 	}))
+	preventPruning(o)
 	switch {
 	case retain:
-		preventPruning(o)
 	case metav1.GetControllerOf(o) != nil: // Kubernetes accepts only one controller
 		SharePVC(c, o)
 	default:

@@ -60,6 +60,5 @@ func (r *Reconciler) keepPreviousCA(ctx context.Context, p *plane, secret *corev
 	if len(parseCAs(previous)) > 0 {
 		secret.Data = previous.Data
 	}
-	resource.SetRetained(p.cluster, secret, p.hasRetainedVolumes)
 	return nil
 }

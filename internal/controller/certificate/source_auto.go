@@ -123,6 +123,7 @@ func (p *plane) createCA(before *caSecret, durations v1alpha2.AutoCertificates) 
 		if before == nil {
 			secret := resource.CertificateSecret(p.cluster, name, "")
 			secret.Data = data
+			resource.SetRetained(p.cluster, secret, p.hasRetainedVolumes)
 			if err := r.keepPreviousCA(ctx, p, secret); err != nil {
 				return err
 			}
