@@ -96,7 +96,7 @@ func (c *cluster) replaceNamespace() {
 	old, key := &corev1.Namespace{}, client.ObjectKey{Name: c.namespace}
 	c.Expect(testbed.Get(c.ctx, key, old)).To(gomega.Succeed())
 	empty := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: old.Name, Labels: old.Labels, Annotations: old.Annotations}}
-	c.Expect(testbed.Delete(c.ctx, old)).To(gomega.Succeed())
+	c.Expect(testbed.DeleteNamespace(c.ctx, old)).To(gomega.Succeed())
 	c.await("the namespace is gone", func() {
 		c.Expect(apierrors.IsNotFound(testbed.Get(c.ctx, key, &corev1.Namespace{}))).To(gomega.BeTrue())
 	})

@@ -49,7 +49,7 @@ func (b *Bed) Namespace(t testing.TB) string {
 		if t.Failed() {
 			b.record(t, ns.Name)
 		}
-		err := errors.Join(b.deleteNamespace(ctx, ns), b.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(ns.Name), client.GracePeriodSeconds(0)))
+		err := errors.Join(b.DeleteNamespace(ctx, ns), b.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(ns.Name), client.GracePeriodSeconds(0)))
 		if err != nil {
 			t.Errorf("delete namespace %s: %v", ns.Name, err)
 		}
@@ -61,8 +61,8 @@ func (b *Bed) Namespace(t testing.TB) string {
 	return ns.Name
 }
 
-// deleteNamespace first turns deletionProtection off. The admission policy sees that a moment later.
-func (b *Bed) deleteNamespace(ctx context.Context, ns *corev1.Namespace) (err error) {
+// DeleteNamespace first turns deletionProtection off. The admission policy sees that a moment later.
+func (b *Bed) DeleteNamespace(ctx context.Context, ns *corev1.Namespace) (err error) {
 	unprotect := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"deletionProtection":false}}`))
 	_ = wait.PollUntilContextTimeout(ctx, 250*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
 		if err = b.Delete(ctx, ns); !apierrors.IsForbidden(err) {
