@@ -106,7 +106,8 @@ func TestDamagedClustersOfVersion05AreRepaired(t *testing.T) {
 			},
 			after: func(e *earlierCluster) {
 				e.awaitReady(3)
-				e.Eventually(e.identity).Should(gomega.Equal(e.before)) // equal once the learner's volume is deleted
+				e.change(func(o *v1alpha2.EtcdCluster) { o.Spec.Storage.ReplacedVolumeTTLSeconds = new(int64(0)) })
+				e.await("the learner's volume has expired", func() { e.Expect(e.identity()).To(gomega.Equal(e.before)) })
 			},
 		},
 		"with a member that is being deleted": {

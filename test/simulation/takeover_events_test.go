@@ -48,16 +48,36 @@ func TestTakeOverSurvivesADeletedEtcdMember(t *testing.T) {
 func TestClusterThatVersion05DidNotStartIsStarted(t *testing.T) {
 	w := newWorld(t, 1)
 	w.create(3, "")
+	w.addUnstartedMember("demo-first", true)
+	w.waitFor("the cluster is ready", w.ready)
+	w.verify()
+}
+
+// addUnstartedMember creates an EtcdMember as version 0.5 does.
+func (w *world) addUnstartedMember(name string, bootstraps bool) *v1alpha2.EtcdMember {
 	m := &v1alpha2.EtcdMember{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: namespace, Name: "demo-first", Labels: inheritedLabels("demo-first"), Finalizers: []string{inheritedFinalizer},
+			Namespace: namespace, Name: name, Labels: inheritedLabels(name), Finalizers: []string{inheritedFinalizer},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(w.cluster(), v1alpha2.GroupVersion.WithKind("EtcdCluster"))},
 		},
-		Spec: v1alpha2.EtcdMemberSpec{ClusterName: demo.Name, Version: "3.6.16", Bootstrap: true},
+		Spec: v1alpha2.EtcdMemberSpec{ClusterName: demo.Name, Version: "3.6.16", Bootstrap: bootstraps},
 	}
-	w.must(w.store.Create(t.Context(), m))
+	w.must(w.store.Create(w.t.Context(), m))
 	w.syncCache()
-	w.waitFor("the cluster is ready", w.ready)
+	return m
+}
+
+func TestVolumeOfAnInheritedMemberThatNeverJoinedIsSetAside(t *testing.T) {
+	w := newWorld(t, 1)
+	w.createAndSettle(3, "")
+	inheritCluster(w)
+	m := w.addUnstartedMember("demo-late", false)
+	claim := barePVC(resource.PVCName(m.Name))
+	claim.Labels = inheritedLabels(m.Name)
+	claim.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(m, v1alpha2.GroupVersion.WithKind("EtcdMember"))}
+	w.must(w.store.Create(t.Context(), claim))
+	w.syncCache()
+	w.waitFor("the volume is set aside", func() bool { return isTakenOver(w) && resource.IsSetAside(w.claimOf(m.Name)) })
 	w.verify()
 }
 
@@ -179,14 +199,13 @@ func TestMembersGetDNSNamesFromTheHeadlessServiceInTheSpec(t *testing.T) {
 	w.verify()
 }
 
-// A cluster that cannot be taken over is deleted. Its volumes stay if the spec says so.
+// A cluster that cannot be taken over is deleted.
 func TestVolumesOutliveAClusterThatIsNotTakenOver(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
 	inheritCluster(w)
 	w.change(func(s *v1alpha2.EtcdClusterSpec) {
 		s.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}}
-		s.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain}
 	})
 	w.waitFor("the status reports the problem", func() bool { return w.reason() == "MadeByEarlierOperator" })
 	w.watchdog.disabled = true

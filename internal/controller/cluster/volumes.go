@@ -75,6 +75,9 @@ func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step pl
 			resource.MarkInheritedPVC(m.Object, m.Pod, changed) // a volume of version 0.5 needs these marks to be reused without an owner
 		}
 	}
+	if s.Cluster.Status.ClusterID != "" { // and this one to be set aside, if its member is removed before it is converted
+		resource.RecordUID(changed, pvc.UID)
+	}
 	resource.ApplyRetention(s.Cluster, changed)
 	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
 		return fmt.Errorf("change the owner of volume %s: %w", pvc.Name, err)
