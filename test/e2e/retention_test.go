@@ -127,8 +127,8 @@ func TestStartingEmptyDeletesNothing(t *testing.T) {
 	c.Expect(c.value("of")).To(gomega.Equal("the first"))
 	c.deleteWith("foreground")
 
-	for _, left := range c.retainedData() {
-		c.runKubectlLines(left.DeleteCommand)
+	for left := c.retainedData(); len(left) > 0; left = c.retainedData() { // the CAs go with the last PVCs
+		c.runKubectlLines(left[len(left)-1].DeleteCommand)
 	}
 	c.Expect(inventory(t, c.namespace)).NotTo(gomega.ContainElement(gomega.MatchRegexp("^(secret|persistentvolumeclaim)/")))
 }

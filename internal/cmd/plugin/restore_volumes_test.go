@@ -54,12 +54,34 @@ func TestDoctorListsTheVolumesOfDeletedClusters(t *testing.T) {
 	for args, want := range map[string][]string{"doctor": {"a b", "c"}, "doctor demo": {"c"}} {
 		out, _ := env.run(t, strings.Fields(args)...)
 		for _, pvcs := range want {
-			if !strings.Contains(out, "kubectl -n default delete pvc "+pvcs+" && ") {
+			if !strings.Contains(out, "kubectl -n default delete pvc "+pvcs) {
 				t.Errorf("%s: no command deletes %s:\n%s", args, pvcs, out)
 			}
 		}
 		if strings.Count(out, "delete pvc") != len(want) {
 			t.Errorf("%s: more than %q would be deleted:\n%s", args, want, out)
+		}
+	}
+}
+
+func TestDoctorDeletesNothingThatIsStillNeeded(t *testing.T) {
+	env := testEnv{state: demoState(3)}
+	restoring := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "restoring", UID: "9"}}
+	restoring.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Volumes: &[]string{"source"}}}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "etcd-0"}}
+	pod.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{
+		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "mounted"},
+	}}}
+	env.objects = append(env.objects, restoring, pod, retainedPVC("source", "old", "1"), retainedPVC("mounted", "serving", "2"),
+		retainedPVC("first", "twice", "3"), retainedPVC("second", "twice", "4"), retainedPVC("previous", "demo", "5"),
+		retainedPVC("last", "gone", "6"))
+	out, _ := env.run(t, "doctor")
+	for command, isWanted := range map[string]bool{
+		"delete pvc source": false, "delete pvc mounted": false, "delete pvc second": true, "delete pvc previous": true,
+		"cluster-uid=3": false, "cluster-uid=4": false, "cluster-uid=5": false, "cluster-uid=6": true,
+	} {
+		if strings.Contains(out, command) != isWanted {
+			t.Errorf("%q is printed: %t", command, !isWanted)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -23,11 +24,11 @@ type RetainedData struct {
 	// Created is when the oldest PVC was created.
 	Created time.Time `json:"created"`
 	Volumes []string  `json:"volumes"`
-	// DeleteCommand deletes the PVCs, and the CAs unless a later cluster has taken them over.
+	// DeleteCommand deletes the PVCs, and the CAs if no other cluster of this name, or its PVCs, may need them.
 	DeleteCommand string `json:"deleteCommand"`
 }
 
-// findRetainedData returns the PVCs of deleted clusters, except those that orphaned members still use. known are clusters that exist.
+// findRetainedData returns the PVCs of deleted clusters, except those that are still in use. known are clusters that exist.
 func findRetainedData(
 	ctx context.Context, from client.Reader, known []v1alpha2.EtcdCluster, options ...client.ListOption,
 ) (all []RetainedData, _ error) {
@@ -44,13 +45,47 @@ func findRetainedData(
 	if err := from.List(ctx, &members, options...); err != nil {
 		return nil, fmt.Errorf("list EtcdMembers: %w", err)
 	}
-	pvcs = withoutVolumesOf(pvcs, clusters, members.Items)
+	namesakes := map[client.ObjectKey]int{} // they hand their CAs on to each other
+	for i := range clusters {
+		namesakes[client.ObjectKeyFromObject(&clusters[i])]++
+	}
 	for _, v := range resource.GroupByCluster(pvcs) {
+		namesakes[client.ObjectKey{Namespace: v.Namespace, Name: v.Cluster}]++
+	}
+	for _, v := range resource.GroupByCluster(withoutVolumesOf(pvcs, clusters, members.Items)) {
+		used, err := usedVolumes(ctx, from, v.Namespace, clusters)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(v.All, func(name string) bool { return slices.Contains(used, name) }) {
+			continue
+		}
+		isLast := namesakes[client.ObjectKey{Namespace: v.Namespace, Name: v.Cluster}] == 1
 		all = append(all, RetainedData{
-			Cluster: v.Cluster, Namespace: v.Namespace, Created: v.Created.UTC(), Volumes: v.All, DeleteCommand: deleteCommand(v),
+			Cluster: v.Cluster, Namespace: v.Namespace, Created: v.Created.UTC(), Volumes: v.All, DeleteCommand: deleteCommand(v, isLast),
 		})
 	}
 	return all, nil
+}
+
+// usedVolumes returns the PVCs of a namespace that a Pod mounts, or that a new cluster has yet to copy.
+func usedVolumes(ctx context.Context, from client.Reader, namespace string, clusters []v1alpha2.EtcdCluster) (used []string, _ error) {
+	var pods corev1.PodList
+	if err := from.List(ctx, &pods, client.InNamespace(namespace)); err != nil {
+		return nil, fmt.Errorf("list Pods: %w", err)
+	}
+	for i := range pods.Items {
+		if pod := &pods.Items[i]; pod.DeletionTimestamp == nil && !resource.HasEnded(pod) {
+			used = append(used, resource.PVCsOf(pod)...)
+		}
+	}
+	for i := range clusters {
+		c := &clusters[i]
+		if source := resource.RestoreOf(c); c.Namespace == namespace && c.Status.ClusterID == "" && source != nil {
+			used = append(used, ptr.Deref(source.Volumes, nil)...)
+		}
+	}
+	return used, nil
 }
 
 // withoutVolumesOf leaves out the PVCs of these clusters, and of the clusters of these members.
@@ -67,14 +102,17 @@ func withoutVolumesOf(
 	return slices.DeleteFunc(pvcs, func(pvc *corev1.PersistentVolumeClaim) bool { return inUse[pvc.Labels[v1alpha2.LabelClusterUID]] })
 }
 
-func deleteCommand(v resource.ClusterVolumes) string {
+func deleteCommand(v resource.ClusterVolumes, withCAs bool) string {
 	kubectl := "kubectl -n " + v.Namespace
 	pvcs := strings.Join(v.All, " ")
-	return strings.Join([]string{
+	commands := []string{
 		fmt.Sprintf("%s annotate --overwrite pvc %s %s=true", kubectl, pvcs, v1alpha2.AnnotationAllowDeletion),
 		fmt.Sprintf("%s delete pvc %s", kubectl, pvcs),
-		fmt.Sprintf("%s delete secret -l %s=%s", kubectl, v1alpha2.LabelClusterUID, v.UID),
-	}, " && ")
+	}
+	if withCAs {
+		commands = append(commands, fmt.Sprintf("%s delete secret -l %s=%s", kubectl, v1alpha2.LabelClusterUID, v.UID))
+	}
+	return strings.Join(commands, " && ")
 }
 
 func (r RetainedData) text(p ui.Page) string {
