@@ -11,6 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // enableDefaultPolicy is for tests that run the controller "network".
@@ -100,7 +102,24 @@ func TestAClusterOfAnEarlierOperatorGetsNoNetworkPolicy(t *testing.T) {
 	c.Status.ClusterToken = "of-an-earlier-operator"
 	w.must(w.store.Status().Update(t.Context(), c))
 	w.waitFor("the cluster is ready", w.ready)
+	w.loseStatus()
+	w.waitFor("the cluster is ready again", w.ready)
+	w.runFor(2 * progress.IdleDelay)
 	if w.countPolicies() > 0 || w.cluster().Status.DefaultNetworkPolicy {
 		t.Error("the cluster has lost its clients in other namespaces")
 	}
+}
+
+func TestTheDefaultPolicyOutlivesTheStatus(t *testing.T) {
+	t.Parallel()
+	w := newWorldWithPolicies(t, 1)
+	runningRecorded(w)
+	w.loseStatus()
+	w.waitFor("the cluster is ready", w.ready)
+	w.runFor(2 * progress.IdleDelay)
+	if resource.ExposesWithoutAuthentication(w.cluster()) {
+		t.Error("a copy of the cluster would admit everyone")
+	}
+	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.ExposeWithoutAuthentication = true })
+	w.waitFor("the policy is deleted", func() bool { return w.countPolicies() == 0 })
 }

@@ -15,7 +15,19 @@ func (r *Reconciler) recordDefaultPolicy(s *observe.State, st *v1alpha2.EtcdClus
 	}
 	st.DefaultNetworkPolicy = true
 	if resource.NeedsIsolation(&v1alpha2.EtcdCluster{Spec: s.Cluster.Spec, Status: *st}) {
-		conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, r.Now())
-		conditions.Set(v1alpha2.ConditionNetworkPolicyReady, false, v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")
+		r.setPoliciesPending(s, st, "creating the NetworkPolicies")
 	}
+}
+
+// recallDefaultPolicy makes the controller network look for the default policy after a loss of the status. Only that policy shows that
+// the cluster is not exempt.
+func (r *Reconciler) recallDefaultPolicy(s *observe.State, st *v1alpha2.EtcdClusterStatus) {
+	if r.DefaultNetworkPolicy && st.ClusterToken == "" {
+		r.setPoliciesPending(s, st, "looking for NetworkPolicies, because the status was lost")
+	}
+}
+
+func (r *Reconciler) setPoliciesPending(s *observe.State, st *v1alpha2.EtcdClusterStatus, message string) {
+	conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, r.Now())
+	conditions.Set(v1alpha2.ConditionNetworkPolicyReady, false, v1alpha2.ReasonPoliciesPending, message)
 }

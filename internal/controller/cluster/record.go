@@ -82,6 +82,7 @@ func setToken(s *observe.State, st *v1alpha2.EtcdClusterStatus) {
 
 func (r *Reconciler) recordStandbyMember(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		r.recallDefaultPolicy(s, st)
 		st.InitialMembers = []string{m.Name}
 		st.ClusterToken = m.Spec.ClusterToken
 	})
@@ -103,6 +104,7 @@ func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step p
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID = observe.FormatID(step.ClusterID)
 		keepPeerTLS(s, st) // with the ID, the stage of TLS can change again
+		r.recallDefaultPolicy(s, st)
 		st.RestoredFrom, st.Ancestors = s.RestoredFrom()
 		if st.Promotion == nil && s.WasStandby() { // the status was lost, or an older operator version began the promotion
 			st.Promotion = &v1alpha2.PromotionStatus{Time: metav1.NewTime(r.Now()), KeepsAccess: true}

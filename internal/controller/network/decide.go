@@ -26,10 +26,13 @@ type state struct {
 // decision is either one write or a value for the condition NetworkPolicyReady. The zero value removes the condition.
 type decision struct {
 	create, update, remove *networkingv1.NetworkPolicy
+	recordsDefault         bool // set status.defaultNetworkPolicy again
 	progress.Condition
 }
 
-func (d decision) writes() bool { return d.create != nil || d.update != nil || d.remove != nil }
+func (d decision) writes() bool {
+	return d.create != nil || d.update != nil || d.remove != nil || d.recordsDefault
+}
 
 func stall(reason, format string, args ...any) decision {
 	return decision{Condition: progress.Stalled.Because(reason, fmt.Sprintf(format, args...))}
@@ -42,6 +45,9 @@ func (s *state) isOurs(p *networkingv1.NetworkPolicy) bool {
 }
 
 func (s *state) decide() decision {
+	if p := s.ownDefault(); p != nil && resource.ControlledBy(p, s.cluster.UID) && !s.cluster.Status.DefaultNetworkPolicy {
+		return decision{recordsDefault: true}
+	}
 	if s.cluster.Spec.NetworkPolicy == nil {
 		return s.decideDefault()
 	}

@@ -53,7 +53,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	d, err := r.decide(ctx, c)
 	if err == nil && d.writes() {
-		err = r.write(ctx, d)
+		err = r.write(ctx, c, d)
 	}
 	if kube.IsBlocked(err) {
 		d = stall(v1alpha2.ReasonPolicyRefused, "%.1000s", err.Error())
@@ -110,9 +110,13 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 	return d, nil
 }
 
-func (r *Reconciler) write(ctx context.Context, d decision) (err error) {
+func (r *Reconciler) write(ctx context.Context, c *v1alpha2.EtcdCluster, d decision) (err error) {
 	var verb, name string
 	switch {
+	case d.recordsDefault:
+		after := c.DeepCopy()
+		after.Status.DefaultNetworkPolicy = true
+		return kube.PatchStatus(ctx, r.Client, c, after)
 	case d.create != nil:
 		verb = "create"
 		name = d.create.Name
