@@ -87,7 +87,7 @@ func HasReplacedData(pvc metav1.Object) bool {
 type ClusterVolumes struct {
 	Namespace, Cluster string
 	UID                types.UID
-	Created            time.Time // of the oldest PVC
+	Created            time.Time // of the oldest PVC that it has not inherited
 	All                []string
 	Newest             []string // the PVCs to restore from
 	OfLastMembers      bool     // Newest were in use until the end; otherwise those PVCs are gone
@@ -113,13 +113,10 @@ func describeVolumes(pvcs []*corev1.PersistentVolumeClaim) ClusterVolumes {
 	})
 	v := ClusterVolumes{
 		Namespace: best.Namespace, Cluster: best.Labels[v1alpha2.LabelCluster], UID: types.UID(best.Labels[v1alpha2.LabelClusterUID]),
-		Created: best.CreationTimestamp.Time, OfLastMembers: staleness(best) == 0,
+		Created: firstCreation(pvcs), OfLastMembers: staleness(best) == 0,
 	}
 	for _, pvc := range pvcs {
 		v.All = append(v.All, pvc.Name)
-		if pvc.CreationTimestamp.Time.Before(v.Created) {
-			v.Created = pvc.CreationTimestamp.Time
-		}
 		// Each recovery changes the token, and the positions of different Raft logs cannot be compared.
 		hasSameLog := pvc.Annotations[v1alpha2.AnnotationClusterToken] == best.Annotations[v1alpha2.AnnotationClusterToken]
 		if staleness(pvc) == staleness(best) && hasSameLog {
@@ -129,6 +126,19 @@ func describeVolumes(pvcs []*corev1.PersistentVolumeClaim) ClusterVolumes {
 	slices.Sort(v.All)
 	slices.Sort(v.Newest)
 	return v
+}
+
+// firstCreation dates a cluster by its PVCs. A restored or reused one may be from its predecessor, which would then look newer.
+func firstCreation(pvcs []*corev1.PersistentVolumeClaim) time.Time {
+	own := slices.DeleteFunc(slices.Clone(pvcs), func(pvc *corev1.PersistentVolumeClaim) bool {
+		return pvc.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideRestored || pvc.Annotations[v1alpha2.AnnotationSubdirectory] != ""
+	})
+	if len(own) == 0 {
+		own = pvcs
+	}
+	return slices.MinFunc(own, func(a, b *corev1.PersistentVolumeClaim) int {
+		return a.CreationTimestamp.Compare(b.CreationTimestamp.Time)
+	}).CreationTimestamp.Time
 }
 
 // staleness ranks the PVCs of one cluster. Those with the lowest rank have its newest data.
