@@ -37,7 +37,7 @@ func (s *State) buildOrigin() plan.PreviousClusterSigns {
 	c := s.Cluster
 	o := plan.PreviousClusterSigns{
 		Namespace: c.Namespace, Name: c.Name, UID: string(c.UID),
-		Copied: resource.IsCopiedCluster(c), RetainedVolumes: s.RetainedVolumeNames(), ChosenVolumes: s.ChosenVolumes(),
+		Copied: resource.IsCopiedCluster(c), RetainedVolumes: s.RetainedVolumeNames(), ChosenVolumes: s.chosenVolumes(),
 		Choice: c.Annotations[v1alpha2.AnnotationStartWith], Bootstrap: bootstrapKind(c),
 	}
 	if chosen := resource.InitialDataOf(c); chosen != nil { // normalize the choice: it may be JSON, or be recorded only in the status
@@ -46,6 +46,9 @@ func (s *State) buildOrigin() plan.PreviousClusterSigns {
 	if resource.HasBootstrapStarted(c) {
 		o.CopiedVolume = s.copiedVolume()
 		o.RestoredVolumes = s.restoredVolumes()
+		if restored := c.Status.RestoredVolumes; restored != nil {
+			o.ChosenVolumes = s.retainedAmong(restored.Names)
+		}
 		return o
 	}
 	for _, v := range resource.GroupByCluster(s.RetainedVolumes) {
@@ -83,8 +86,20 @@ func (s *State) FindRetainedVolume(name string) *corev1.PersistentVolumeClaim {
 	return findNamed(s.RetainedVolumes, name)
 }
 
-// ChosenVolumes returns the retained PVCs that are the initial data of the cluster.
-func (s *State) ChosenVolumes() []string {
+// VolumesOfCopiedCluster returns the chosen PVCs of the cluster whose data the first member copies. A manifest may also name those of
+// another cluster, which must not expire.
+func (s *State) VolumesOfCopiedCluster() []string {
+	if s.Restore == nil || s.Restore.Source.PVC == nil {
+		return nil
+	}
+	copied := s.FindRetainedVolume(s.Restore.Source.PVC.ClaimName)
+	return slices.DeleteFunc(s.chosenVolumes(), func(name string) bool {
+		return copied == nil || s.FindRetainedVolume(name).Labels[v1alpha2.LabelClusterUID] != copied.Labels[v1alpha2.LabelClusterUID]
+	})
+}
+
+// chosenVolumes returns the retained PVCs that are the initial data of the cluster.
+func (s *State) chosenVolumes() []string {
 	from := resource.RestoreOf(s.Cluster)
 	if from == nil || from.Volumes == nil {
 		return nil

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -109,5 +110,25 @@ func TestInheritedVolumesDoNotMakeAClusterLookOlder(t *testing.T) {
 	a.runFor(time.Minute)
 	if message := a.recreateAtOnce(); strings.Contains(firstOffer(message), first[0]) {
 		t.Errorf("the volume that was left out comes first: %s", message)
+	}
+}
+
+func TestVolumesOfAClusterThatWasNotCopiedNeverExpire(t *testing.T) {
+	t.Parallel()
+	a := newRetentionWorld(t, 1)
+	a.change(func(s *clusterSpec) { s.Storage.ReplacedVolumeTTLSeconds = new(int64(0)) })
+	a.recreateAtOnce()
+	a.startEmpty()
+	a.waitFor("an empty cluster is ready", a.ready)
+	both := a.claimNames()
+	a.recreateAtOnce()
+	c := a.cluster() // the plugin refuses this choice, but a manifest can make it
+	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Volumes: &both}}
+	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(c.UID), true))
+	a.must(a.store.Update(t.Context(), c))
+	a.waitFor("the cluster is ready", a.ready)
+	a.runFor(time.Minute)
+	if left := slices.DeleteFunc(both, func(name string) bool { return a.claimNamed(name) == nil }); len(left) != 3 {
+		t.Errorf("want the three PVCs of one cluster, got %v", left)
 	}
 }

@@ -62,7 +62,7 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 		r.recordDefaultPolicy(s, st)
 		setToken(s, st)
 		st.FirstData = chosen
-		if names := s.ChosenVolumes(); len(names) > 0 {
+		if names := s.VolumesOfCopiedCluster(); len(names) > 0 {
 			st.RestoredVolumes = &v1alpha2.RestoredVolumesStatus{Names: names}
 		}
 		st.FirstDataChosen = chosen != nil ||
