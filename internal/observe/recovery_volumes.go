@@ -260,11 +260,28 @@ func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
 		switch {
 		case m.Object.Spec.Subdirectory != "":
 			r.ReusedBy = append(r.ReusedBy, m.Object.Name)
+			if pod := ro.podThatMounts(resource.PVCNameOf(m.Object)); pod != nil && isOnOtherNode(m.Pod, pod) {
+				r.BlockedBy = pod.Name
+			}
 		case m.Pod != nil && shortageOf(m.Pod) == plan.LacksVolume:
 			r.Volumeless = append(r.Volumeless, m.Object.Name)
 		}
 	}
 	return r
+}
+
+// podThatMounts returns the Pod of the member that mounts a PVC as the source of its restore, or nil.
+func (ro *RecoveryObserver) podThatMounts(pvc string) *corev1.Pod {
+	for _, m := range ro.members {
+		if m.Pod != nil && resource.PVCNameOf(m.Object) != pvc && slices.Contains(resource.PVCsOf(m.Pod), pvc) {
+			return m.Pod
+		}
+	}
+	return nil
+}
+
+func isOnOtherNode(pod, other *corev1.Pod) bool {
+	return pod != nil && pod.Spec.NodeName != "" && pod.Spec.NodeName != other.Spec.NodeName
 }
 
 func (ro *RecoveryObserver) reusableVolumes() (all []plan.ReusableVolume) {
@@ -283,6 +300,7 @@ func (ro *RecoveryObserver) reusableVolumes() (all []plan.ReusableVolume) {
 		all = append(all, plan.ReusableVolume{
 			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), FailedBefore: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
 			OnMemberNode: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == leaderVolume,
+			Mounted: ro.podThatMounts(pvc.Name) != nil,
 		})
 	}
 	return all

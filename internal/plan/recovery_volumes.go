@@ -18,6 +18,7 @@ type Reuse struct {
 	Volumes    []string // volumes that a recovery has set aside, the best first
 	Volumeless []string // members for which no free disk exists
 	ReusedBy   []string // members that run on a reused volume
+	BlockedBy  string   // the member whose Pod still mounts the source of its restore, which a member on another node reuses
 
 	Topologies map[string]Topology // node and zone of each volume; known only while a member is missing or moving
 }
@@ -27,6 +28,7 @@ type ReusableVolume struct {
 	Volume       string
 	SetAsideAt   time.Time
 	FailedBefore bool // the last member that reused it failed to start
+	Mounted      bool // the Pod of a member still mounts it as the source of its restore
 	OnMemberNode bool // a member has its volume on the same node
 	InMemberZone bool // a member has its volume in the same zone
 	OfLeader     bool // it has the last leader's data, which is retained longest and takes up space
@@ -45,7 +47,10 @@ func RankReusableVolumes(all []ReusableVolume) (volumes []string) {
 // drawback scores a volume; lower is better. Each criterion outweighs all later ones together.
 func (b ReusableVolume) drawback() (points int) {
 	if b.FailedBefore {
-		return 8
+		return 16
+	}
+	if b.Mounted {
+		points += 8
 	}
 	if b.OnMemberNode {
 		points += 4
@@ -174,6 +179,8 @@ func reuseVolumes(c Cluster) (Decision, bool) {
 		return isJoiner(m) && !m.Recorded && (getsNoVolume || isStranded)
 	})
 	switch {
+	case r.BlockedBy != "":
+		return releaseSource(c)
 	case !ok || len(c.reusableVolumes()) == 0 || c.Recovery.isActive():
 		return noDecision()
 	case !r.Recorded:
@@ -182,6 +189,20 @@ func reuseVolumes(c Cluster) (Decision, bool) {
 	}
 	return takeStep(MarkLeaving{m.Name, reasons.Recovered, slices.Contains(r.ReusedBy, m.Name)}, reasons.Growing,
 		fmt.Sprintf("removing %s, so that another member can reuse a volume from before the recovery%s", m.Name, memberProblems([]Member{m})))
+}
+
+// releaseSource restarts the first member of a restore without its source. Most disks attach to one node at a time, so the member that
+// reuses the source cannot start before. The usual rollout would wait for that member.
+func releaseSource(c Cluster) (Decision, bool) {
+	m, ok := c.findMember(c.Recovery.Reuse.BlockedBy)
+	if !ok || !needsRestart(m) || c.HealthyVoters() < c.Voters() || !MayInterrupt(c, m, Restart).Allowed() {
+		return noDecision()
+	}
+	byHand := c.Rollout.OnDelete && !m.OverridesOnDelete
+	d, ok := takeStep(UpdateMember{m.Name, byHand}, reasons.UpdatingMember,
+		m.Name+" needs a new Pod: it still mounts the volume that it was restored from, and a new member reuses that")
+	d.CausesOutage = !byHand && c.Voters() <= 2
+	return d, ok
 }
 
 // newMember returns the step that creates one more member. It reuses no volume during a recovery, which may need that volume as a source.

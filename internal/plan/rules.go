@@ -181,8 +181,9 @@ var repairRules = []rule{
 		doc: "If databases were full and keys have been deleted since, their space is freed in one member at a time, the leader last."},
 	{name: "shrink", decide: shrinkCluster, does: repairs, blocks: memberWork, join: alsoInJoin,
 		doc: "If there are more members than desired, the least needed one is marked as leaving."},
-	{name: "reuse-volumes", decide: reuseVolumes, does: repairs,
-		doc: "If new members get no volumes after a recovery, they reuse those of the previous members."},
+	{name: "reuse-volumes", decide: reuseVolumes, does: repairs, interrupts: Restart,
+		doc: "If new members get no volumes after a recovery or a restore, they reuse those of the previous members. " +
+			"A member that still mounts such a volume on another node restarts."},
 	{name: "make-room", decide: makeRoom, does: repairs, blocks: memberWork,
 		doc: "If a quota refuses the volume of a new member, an empty volume that was set aside is deleted. Before that, all voters must be " +
 			"healthy, and a comparison must have shown that their data is equal."},

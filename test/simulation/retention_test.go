@@ -132,3 +132,32 @@ func TestVolumesOfAClusterThatWasNotCopiedNeverExpire(t *testing.T) {
 		t.Errorf("want the three PVCs of one cluster, got %v", left)
 	}
 }
+
+// The Pod of the first member mounts the volume that it has copied, and most disks attach to one node at a time.
+func TestRestoreReusesVolumesWithinAQuota(t *testing.T) {
+	for _, quota := range []int{3, 4} {
+		for seed := range 2 {
+			t.Run(fmt.Sprint(quota, " PVCs ", seed), func(t *testing.T) {
+				t.Parallel()
+				a := newRetentionWorld(t, seed)
+				a.storage.claimQuota = quota
+				a.restoreFrom(firstOffer(a.recreateAtOnce()))
+				if quota == 3 {
+					a.deleteAdvisedVolume()
+				}
+				a.waitFor("the cluster is ready", a.ready)
+				a.verify()
+			})
+		}
+	}
+}
+
+func (a *admin) deleteAdvisedVolume() {
+	a.t.Helper()
+	var name string
+	a.waitFor("the status names a volume", func() (found bool) {
+		_, name, found = strings.Cut(a.conditionOf(v1alpha2.ConditionReady).Message, " delete pvc ")
+		return found
+	})
+	a.must(a.store.Delete(a.t.Context(), a.claimNamed(name)))
+}
