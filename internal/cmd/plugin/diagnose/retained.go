@@ -33,7 +33,8 @@ func findRetainedData(
 	ctx context.Context, from client.Reader, known []v1alpha2.EtcdCluster, options ...client.ListOption,
 ) (all []RetainedData, _ error) {
 	pvcs, err := remote.RetainedVolumes(ctx, from, options...)
-	if pvcs = withoutVolumesOf(pvcs, known, nil); err != nil || len(pvcs) == 0 {
+	pvcs = withoutVolumesOf(pvcs, known, nil)
+	if err != nil || len(pvcs) == 0 {
 		return nil, err
 	}
 	// A cluster may have been created since known was read.
