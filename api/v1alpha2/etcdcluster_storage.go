@@ -31,8 +31,8 @@ type PersistentVolumeClaimRetentionPolicy struct {
 	WhenScaled VolumeRetention `json:"whenScaled,omitempty"`
 }
 
-// RestoredVolumesStatus names the retained PVCs of a previous cluster with the same name that a cluster was restored from. The operator sets
-// them aside, and deletes them after storage.replacedVolumeTTLSeconds, once the cluster has all its members.
+// RestoredVolumesStatus names the retained PVCs of a previous cluster with the same name that a cluster was restored from. The operator
+// sets them aside, and deletes them after storage.replacedVolumeTTLSeconds, once the cluster has all its members.
 type RestoredVolumesStatus struct {
 	// Names are the names of the PVCs.
 	// +listType=atomic

@@ -70,7 +70,9 @@ func TestDeletionProtectionCoversTheNamespace(t *testing.T) {
 	create(t, object(t, "EtcdCluster", ns, "other", "{version: 3.6.16}"))
 	create(t, object(t, "EtcdCluster", other, "demo", "{version: 3.6.16}"))
 	namespace := func(name string) client.Object { return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}} }
-	deleteAs := func(user, name string) error { return clientAs(t, user).Delete(t.Context(), namespace(name), client.DryRunAll) }
+	deleteAs := func(user, name string) error {
+		return clientAs(t, user).Delete(t.Context(), namespace(name), client.DryRunAll)
+	}
 	allow := `{"metadata": {"annotations": {"` + v1alpha2.AnnotationAllowDeletion + `": "true"}}}`
 	g.Expect(kube.Patch(t.Context(), namespace(ns), client.RawPatch(types.MergePatchType, []byte(allow)))).To(Succeed())
 

@@ -56,10 +56,9 @@ func (f *copier) completeTLS() {
 	}
 }
 
-// compareAccess says how clients have to change. It refuses to drop client certificates unless --file asks for that.
-func (f *copier) compareAccess() {
-	c := f.cluster
-	clients := ptr.Deref(c.Spec.TLS, v1alpha2.EtcdClusterTLS{}).Client
+// compareTLS says how the connections of clients have to change.
+func (f *copier) compareTLS() {
+	clients := ptr.Deref(f.cluster.Spec.TLS, v1alpha2.EtcdClusterTLS{}).Client
 	isSecure := resource.IsSecure(f.source.Endpoint)
 	switch {
 	case clients == nil:
@@ -68,7 +67,13 @@ func (f *copier) compareAccess() {
 	case isSecure && clients.Auto != nil:
 		f.note("the new cluster has a new CA: clients must trust it")
 	}
-	hadCertificates := isSecure && f.source.HasCertificate()
+}
+
+// compareAccess says which clients the new cluster admits. It refuses to drop client certificates unless --file asks for that.
+func (f *copier) compareAccess() {
+	c := f.cluster
+	clients := ptr.Deref(c.Spec.TLS, v1alpha2.EtcdClusterTLS{}).Client
+	hadCertificates := resource.IsSecure(f.source.Endpoint) && f.source.HasCertificate()
 	_, mutual := resource.WantsTLS(c, resource.ClientPlane)
 	switch {
 	case hadCertificates && !mutual && clients.Auto == nil && !c.Spec.ExposeWithoutAuthentication:
@@ -106,6 +111,7 @@ func (f *copier) compareSettings(oldQuota int64) {
 		f.note("the quota shrinks from %d MiB to %d MiB", oldQuota>>20, f.quota()>>20)
 	}
 	f.notes = append(f.notes, spaceWarnings(f.quota(), &f.cluster.Spec)...)
+	f.compareTLS()
 	f.compareAccess()
 }
 

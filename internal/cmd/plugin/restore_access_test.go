@@ -19,7 +19,8 @@ func restoredManifest(t *testing.T, st testEnv, flags string) (*v1alpha2.EtcdClu
 	out, err := st.run(t, strings.Fields("restore copy "+flags)...)
 	kubetest.Must(t, err)
 	c := &v1alpha2.EtcdCluster{}
-	kubetest.Must(t, yaml.Unmarshal([]byte(out[strings.Index(out, "apiVersion:"):]), c))
+	_, manifest, _ := strings.Cut(out, "apiVersion:")
+	kubetest.Must(t, yaml.Unmarshal([]byte("apiVersion:"+manifest), c))
 	return c, out
 }
 

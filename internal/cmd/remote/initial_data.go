@@ -32,7 +32,9 @@ func RetainedVolumes(ctx context.Context, from client.Reader, options ...client.
 
 // ConfirmInitialData lets a cluster start that a command has just created from data of the user's choice. Beside the retained PVCs of a
 // previous cluster, the operator would otherwise wait for that choice. It returns the names of these PVCs.
-func ConfirmInitialData(ctx context.Context, c client.Client, created *v1alpha2.EtcdCluster, options ...client.PatchOption) ([]string, error) {
+func ConfirmInitialData(
+	ctx context.Context, c client.Client, created *v1alpha2.EtcdCluster, options ...client.PatchOption,
+) ([]string, error) {
 	pvcs, err := RetainedVolumes(ctx, c, client.InNamespace(created.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: created.Name})
 	if apierrors.IsForbidden(err) { // if the cluster waits, its status names the command
 		return nil, nil

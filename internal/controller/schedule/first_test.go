@@ -99,8 +99,8 @@ func TestFirstSnapshotOfARecreatedClusterExpiresNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			g, w := NewWithT(t), newWorld(t, "0 8-10 * * *", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Retention = retention })
 			w.serveRevision("a", 2)
-			for hours := range time.Duration(3) {
-				w.skipTo(hours * time.Hour)
+			for hours := range 3 {
+				w.skipTo(time.Duration(hours) * time.Hour)
 			}
 			g.Expect(w.listSnapshots()).To(Equal("09:00C 10:00C"))
 

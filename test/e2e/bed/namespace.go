@@ -49,7 +49,8 @@ func (b *Bed) Namespace(t testing.TB) string {
 		if t.Failed() {
 			b.record(t, ns.Name)
 		}
-		err := errors.Join(b.DeleteNamespace(ctx, ns), b.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(ns.Name), client.GracePeriodSeconds(0)))
+		err := errors.Join(b.DeleteNamespace(ctx, ns),
+			b.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(ns.Name), client.GracePeriodSeconds(0)))
 		if err != nil {
 			t.Errorf("delete namespace %s: %v", ns.Name, err)
 		}
