@@ -172,8 +172,13 @@ func (m *move) startClients(addresses ...string) {
 	m.holder, err = m.connect(addresses...)
 	m.Expect(err).NotTo(gomega.HaveOccurred())
 	m.t.Cleanup(func() { m.holder.Close() })
-	lease, err := m.holder.Grant(m.ctx, 15)
-	m.Expect(err).NotTo(gomega.HaveOccurred())
+	var lease *clientv3.LeaseGrantResponse
+	// A follower forwards renewals to the leader's peer URL, and DNS may still remember that this name did not exist.
+	m.await("a lease can be renewed", func() {
+		lease, err = m.holder.Grant(m.callContext(), 15)
+		m.Expect(err).NotTo(gomega.HaveOccurred())
+		m.Expect(m.holder.KeepAliveOnce(m.callContext(), lease.ID)).Error().NotTo(gomega.HaveOccurred())
+	})
 	m.Expect(m.holder.Put(m.ctx, "lease", "held", clientv3.WithLease(lease.ID))).Error().NotTo(gomega.HaveOccurred())
 	renewals, err := m.holder.KeepAlive(m.ctx, lease.ID)
 	m.Expect(err).NotTo(gomega.HaveOccurred())
