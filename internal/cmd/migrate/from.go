@@ -196,8 +196,7 @@ func (f *copier) create(ctx context.Context, file upload.File) error {
 	if err := f.api.Create(ctx, f.cluster); err != nil {
 		return fmt.Errorf("create EtcdCluster %s: %w", f.to, err)
 	}
-	_, err := remote.ConfirmInitialData(ctx, f.api, f.cluster)
-	return err
+	return remote.ConfirmInitialData(ctx, f.api, f.cluster)
 }
 
 // restore starts the new cluster from the snapshot, and compares it with the old etcd.

@@ -45,6 +45,16 @@ func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 	}
 }
 
+func TestRestoreOfABackupBesideRetainedVolumesNeedsConsent(t *testing.T) {
+	for flag, want := range map[string]string{"--dry-run": "newer data on a", "--apply": "add --yes to confirm", "--yes": "is created"} {
+		env := restoreEnv(nil)
+		env.objects = append(env.objects, retainedPVC("a", "old", "1"))
+		if got := fmt.Sprint(env.run(t, "restore", "old", "--from", "now", flag)); !strings.Contains(got, want) {
+			t.Errorf("%s: %q is missing in:\n%s", flag, want, got)
+		}
+	}
+}
+
 func TestDoctorListsTheVolumesOfDeletedClusters(t *testing.T) {
 	s := demoState(3)
 	env := testEnv{state: s}

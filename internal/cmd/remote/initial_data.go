@@ -30,28 +30,32 @@ func RetainedVolumes(ctx context.Context, from client.Reader, options ...client.
 	return retained, nil
 }
 
-// ConfirmInitialData lets a cluster start that a command has just created from data of the user's choice. Beside the retained PVCs of a
-// previous cluster, the operator would otherwise wait for that choice. It returns the names of these PVCs.
-func ConfirmInitialData(
-	ctx context.Context, c client.Client, created *v1alpha2.EtcdCluster, options ...client.PatchOption,
-) ([]string, error) {
-	pvcs, err := RetainedVolumes(ctx, c, client.InNamespace(created.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: created.Name})
-	if apierrors.IsForbidden(err) { // if the cluster waits, its status names the command
+// RetainedVolumeNames returns the PVCs that deleted clusters with the name of c have left. A user who may not list PVCs gets none:
+// if the cluster then waits, its status names them.
+func RetainedVolumeNames(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster) (names []string, _ error) {
+	pvcs, err := RetainedVolumes(ctx, from, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name})
+	if apierrors.IsForbidden(err) {
 		return nil, nil
 	}
-	if len(pvcs) > 0 {
+	for _, pvc := range pvcs {
+		names = append(names, pvc.Name)
+	}
+	slices.Sort(names)
+	return names, err
+}
+
+// ConfirmInitialData lets a cluster start that a command has just created from data of the user's choice. Beside the retained PVCs of a
+// previous cluster, the operator would otherwise wait for that choice.
+func ConfirmInitialData(ctx context.Context, c client.Client, created *v1alpha2.EtcdCluster, options ...client.PatchOption) error {
+	retained, err := RetainedVolumeNames(ctx, c, created)
+	if len(retained) > 0 {
 		decided := created.DeepCopy()
 		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(created.UID), true))
 		err = c.Patch(ctx, decided, client.MergeFrom(created), options...)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("EtcdCluster %[1]s is created, but may wait for your choice of data (kubectl etcd status %[1]s): %[2]w",
+		return fmt.Errorf("EtcdCluster %[1]s is created, but may wait for your choice of data (kubectl etcd status %[1]s): %[2]w",
 			created.Name, err)
 	}
-	var names []string
-	for _, pvc := range pvcs {
-		names = append(names, pvc.Name)
-	}
-	slices.Sort(names)
-	return names, nil
+	return nil
 }

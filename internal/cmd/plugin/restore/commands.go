@@ -72,7 +72,7 @@ example after a backup tool has recreated it, keeps its spec and bootstraps from
 	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster whose spec is copied (default: the one that the snapshot was taken from)")
 	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
 	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
-	flags.BoolVarP(&r.yes, "yes", "y", false, "Like --apply, and skip the confirmation of a spec that comes from an archive")
+	flags.BoolVarP(&r.yes, "yes", "y", false, "Like --apply, and skip the confirmations: of a spec from an archive, and of retained PVCs")
 	s.DryRunFlag(cmd)
 	s.TimeoutFlag(cmd)
 	cli.OutputFlag(cmd, &r.output, "yaml", "json")

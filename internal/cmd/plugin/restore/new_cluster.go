@@ -91,6 +91,9 @@ func (r *restoreOptions) run(ctx context.Context) error {
 	if err := r.checkVersion(); err != nil {
 		return err
 	}
+	if err := r.reviewRetained(ctx); err != nil {
+		return err
+	}
 	switch {
 	case r.DryRun:
 		return r.dryRunCreate(ctx)
@@ -145,8 +148,10 @@ func (r *restoreOptions) createCluster(ctx context.Context) error {
 		return fmt.Errorf("EtcdCluster %s already exists: %s", r.cluster.Name, r.adviseForExisting())
 	case err != nil:
 		return fmt.Errorf("create EtcdCluster %s: %w", r.cluster.Name, err)
+	case r.DryRun:
+		return nil
 	}
-	return r.confirmVolumes(ctx, created)
+	return remote.ConfirmInitialData(ctx, r.kube, created, cli.FieldOwner)
 }
 
 // adviseForExisting returns the advice for a user who has named a cluster that exists already.

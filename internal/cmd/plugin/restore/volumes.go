@@ -13,7 +13,6 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
-	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -181,14 +180,24 @@ func (r *restoreOptions) specForVolumes() error {
 	return nil
 }
 
-// confirmVolumes lets a new cluster start beside the retained PVCs of a previous one, because the user has named its data.
-func (r *restoreOptions) confirmVolumes(ctx context.Context, created *v1alpha2.EtcdCluster) error {
-	if r.DryRun {
+// reviewRetained asks before a new cluster starts from a backup beside the retained PVCs of its name, which may have newer data.
+func (r *restoreOptions) reviewRetained(ctx context.Context) error {
+	if r.volumes != nil {
 		return nil
 	}
-	retained, err := remote.ConfirmInitialData(ctx, r.kube, created, cli.FieldOwner)
-	if len(retained) > 0 && r.volumes == nil {
-		r.note("a previous cluster with this name may have newer data on %s; these PVCs stay", strings.Join(retained, ", "))
+	retained, err := remote.RetainedVolumeNames(ctx, r.kube, r.cluster)
+	if len(retained) == 0 {
+		return err
 	}
-	return err
+	if r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), &v1alpha2.EtcdCluster{}) == nil { // they are its own, and nothing is created
+		return nil
+	}
+	found := fmt.Sprintf("a deleted cluster with this name may have newer data on %s, which --from volumes restores; these PVCs stay",
+		strings.Join(retained, ", "))
+	if r.DryRun || !r.apply || r.yes {
+		r.note("%s", found)
+		return nil
+	}
+	_, _ = fmt.Fprintf(r.ErrOut, "Warning: %s.\n", found)
+	return r.Confirm(ctx, "Start from the backup anyway?")
 }
