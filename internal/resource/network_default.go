@@ -47,7 +47,7 @@ func StartsIsolated(c *v1alpha2.EtcdCluster) bool {
 // IsolationNotice describes the default policy in the plan of a command.
 func IsolationNotice(c *v1alpha2.EtcdCluster) string {
 	return "clients need neither a certificate nor a password, so a NetworkPolicy admits only those in namespace " + c.Namespace +
-		": to admit others, set tls.client or exposeWithoutAuthentication"
+		", unless policies of your own decide that: to admit others, set tls.client or exposeWithoutAuthentication"
 }
 
 // IsPublished reports whether the client Service has an address outside Kubernetes.
@@ -93,15 +93,14 @@ func LimitsClients(p *networkingv1.NetworkPolicy, c *v1alpha2.EtcdCluster, pods 
 }
 
 // OnlyAddsClients reports whether a policy for the members of c relies on another one, without which they would lose their quorum. A
-// policy that denies everything, or applies to the whole namespace, is meant to stand alone.
+// policy that denies everything is meant to stand alone.
 func OnlyAddsClients(p *networkingv1.NetworkPolicy, c *v1alpha2.EtcdCluster) bool {
-	isForNamespace := len(p.Spec.PodSelector.MatchLabels)+len(p.Spec.PodSelector.MatchExpressions) == 0
 	connectsMembers := func(rule networkingv1.NetworkPolicyIngressRule) bool {
 		hasPort := len(rule.Ports) == 0 || slices.ContainsFunc(rule.Ports, includesPeerPort)
 		isMember := func(peer networkingv1.NetworkPolicyPeer) bool { return includesMembers(peer, c) }
 		return hasPort && (len(rule.From) == 0 || slices.ContainsFunc(rule.From, isMember))
 	}
-	return !isForNamespace && len(p.Spec.Ingress) > 0 && !slices.ContainsFunc(p.Spec.Ingress, connectsMembers)
+	return len(p.Spec.Ingress) > 0 && !slices.ContainsFunc(p.Spec.Ingress, connectsMembers)
 }
 
 func includesPeerPort(p networkingv1.NetworkPolicyPort) bool {

@@ -27,7 +27,8 @@ func (s *state) decideDefault() decision {
 	case former.Reason != "":
 		return former
 	case existing == nil && others != nil:
-		return current(fmt.Sprintf("%s, and other NetworkPolicies (%s) decide who may connect. The operator adds none, and %s",
+		return current(fmt.Sprintf("%s, and other NetworkPolicies (%s) decide who may connect. They must admit the operator and the "+
+			"members: if they do not, set spec.networkPolicy. The operator adds none, and %s",
 			anonymous, progress.JoinNames(names(others)), unverified))
 	case slices.ContainsFunc(others, standsAlone):
 		return decision{remove: existing}
@@ -55,7 +56,7 @@ func (s *state) describeDefault(others []*networkingv1.NetworkPolicy) string {
 	}
 	advice := "To admit others, require certificates with spec.tls.client"
 	if s.allowsSpec {
-		advice += ", list them in spec.networkPolicy.clients"
+		advice += ", list them and this namespace in spec.networkPolicy.clients"
 	}
 	advice += ", or admit everyone with spec.exposeWithoutAuthentication"
 	if !resource.AllowsAnonymousClients(c) {

@@ -90,14 +90,15 @@ func TestConditionSaysWhoIsAdmittedAndAdvisesOnlyWhatIsAllowed(t *testing.T) {
 
 func TestDefaultPolicyNeverOpensWhatAnotherPolicyDenies(t *testing.T) {
 	for spec, afterwards := range map[string]string{
-		`policyTypes: [Ingress, Egress]`: "theirs",
-		`policyTypes: [Ingress], ingress: [{from: [{podSelector: {matchLabels: {app: proxy}}}]}]`: "theirs",
+		`policyTypes: [Ingress, Egress]`:                                 "theirs",
+		`policyTypes: [Ingress], ingress: [{from: [{podSelector: {}}]}]`: "theirs",
 		forMembers: "theirs",
 		forMembers + `, ingress: [{from: [{podSelector: {matchLabels: {app.kubernetes.io/instance: db}}}]}]`: "theirs",
 		forMembers + `, ingress: [{ports: [{port: peer}]}]`:                                                  "theirs",
 		forMembers + `, ingress: [{ports: [{port: 2379, endPort: 2381}]}]`:                                   "theirs",
 
 		// These only add clients. Without the default policy, the members would lose their quorum.
+		`policyTypes: [Ingress], ingress: [{ports: [{port: 2381}]}]`:                        "db-default theirs",
 		forMembers + `, ingress: [{ports: [{port: 2379}]}]`:                                 "db-default theirs",
 		forMembers + `, ingress: [{from: [{namespaceSelector: {matchLabels: {team: b}}}]}]`: "db-default theirs",
 		forMembers + `, ingress: [{from: [{ipBlock: {cidr: 192.0.2.0/24}}]}]`:               "db-default theirs",
