@@ -155,6 +155,7 @@ linters:
           allow: [cmp, encoding/binary, errors, fmt, hash/crc32, iter, maps, math, path, regexp, slices, sort, strconv, strings, time, unicode,
             github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/progress,
             github.com/cozystack/etcd-operator/internal/plan$, github.com/cozystack/etcd-operator/internal/plan/compaction,
+            github.com/cozystack/etcd-operator/internal/plan/copies,
             github.com/cozystack/etcd-operator/internal/plan/fitness, github.com/cozystack/etcd-operator/internal/etcdversion,
             github.com/cozystack/etcd-operator/internal/reasons]
         pki:

@@ -3767,6 +3767,11 @@ spec:
                 description: Consistency is the result of the last comparison of the
                   members' data.
                 properties:
+                  agreedAt:
+                    description: AgreedAt is when the last comparison began in which
+                      all voters held the same data.
+                    format: date-time
+                    type: string
                   checkedAt:
                     description: CheckedAt is when the comparison began.
                     format: date-time
@@ -4625,6 +4630,10 @@ spec:
                           acknowledged write. Otherwise, writes since writtenAt may
                           be missing.
                         type: boolean
+                      group:
+                        description: Group names the members that had the same data,
+                          if that is disputed or wrong.
+                        type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
                         type: string
@@ -4640,6 +4649,10 @@ spec:
                           is known to contain.
                         format: int64
                         type: integer
+                      trust:
+                        description: Trust says whether the data is known to be right
+                          or wrong. It is unset if the data is unverified.
+                        type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
                           write. It is unset if that is unknown.
@@ -4690,6 +4703,10 @@ spec:
                             every acknowledged write. Otherwise, writes since writtenAt
                             may be missing.
                           type: boolean
+                        group:
+                          description: Group names the members that had the same data,
+                            if that is disputed or wrong.
+                          type: string
                         kind:
                           description: Kind is Volume, Snapshot, Archive or Member.
                           type: string
@@ -4705,6 +4722,10 @@ spec:
                             is known to contain.
                           format: int64
                           type: integer
+                        trust:
+                          description: Trust says whether the data is known to be
+                            right or wrong. It is unset if the data is unverified.
+                          type: string
                         writtenAt:
                           description: WrittenAt is when the copy last had every acknowledged
                             write. It is unset if that is unknown.
@@ -4828,6 +4849,10 @@ spec:
                           acknowledged write. Otherwise, writes since writtenAt may
                           be missing.
                         type: boolean
+                      group:
+                        description: Group names the members that had the same data,
+                          if that is disputed or wrong.
+                        type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
                         type: string
@@ -4843,6 +4868,10 @@ spec:
                           is known to contain.
                         format: int64
                         type: integer
+                      trust:
+                        description: Trust says whether the data is known to be right
+                          or wrong. It is unset if the data is unverified.
+                        type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
                           write. It is unset if that is unknown.
@@ -4891,6 +4920,10 @@ spec:
                           acknowledged write. Otherwise, writes since writtenAt may
                           be missing.
                         type: boolean
+                      group:
+                        description: Group names the members that had the same data,
+                          if that is disputed or wrong.
+                        type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
                         type: string
@@ -4906,6 +4939,10 @@ spec:
                           is known to contain.
                         format: int64
                         type: integer
+                      trust:
+                        description: Trust says whether the data is known to be right
+                          or wrong. It is unset if the data is unverified.
+                        type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
                           write. It is unset if that is unknown.
@@ -5168,6 +5205,11 @@ spec:
                         - sizeBytes
                         - uri
                         type: object
+                      avoid:
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
                       memberData:
                         type: boolean
                       minRevision:
@@ -5532,10 +5574,6 @@ spec:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
-                  reused:
-                    description: Reused is true if new members take over these volumes,
-                      because no others are available.
-                    type: boolean
                 required:
                 - names
                 type: object
@@ -7248,7 +7286,9 @@ spec:
             && has(oldSelf.status.standby) && !has(oldSelf.status.standby.reached))
             || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions)
             && oldSelf.status.conditions.exists(c, c.reason in [''ClusterFromBackup'',
-            ''VolumesFromBackup'', ''VolumesRetained''])'
+            ''VolumesFromBackup'', ''VolumesRetained'']) || has(oldSelf.status.recovery)
+            && oldSelf.status.recovery.request.token.startsWith(''restore-initial-'')
+            && oldSelf.status.recovery.phase in [''Checking'', ''Stopping'']'
         - fieldPath: .spec.headlessService
           message: headlessService must not be the name of the client Service
           optionalOldSelf: true
@@ -9755,6 +9795,14 @@ spec:
                     - sizeBytes
                     - uri
                     type: object
+                  avoid:
+                    description: Avoid names snapshots of the archive that are damaged
+                      or may have wrong values. The restore replays from an older
+                      one, if it can.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   memberData:
                     description: MemberData is true if source is the data directory
                       of a former member, not a snapshot.

@@ -143,7 +143,7 @@ func TestOnlyPKIReadsCertificatesAndKeys(t *testing.T) {
 
 // TestPlannersDoNotImportEachOther keeps the topics apart, because hack/suites.txt selects the tests of a change by its folder.
 func TestPlannersDoNotImportEachOther(t *testing.T) {
-	checkApart(t, "internal/plan", []string{"progress", "fitness", "compaction"}, "defrag")
+	checkApart(t, "internal/plan", []string{"progress", "copies", "fitness", "compaction"}, "defrag")
 }
 
 // checkApart checks that parent and its folders do not depend on each other, except on the shared folders. Those in mayUseParent may

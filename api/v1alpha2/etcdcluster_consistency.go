@@ -21,6 +21,21 @@ const (
 	ReplaceDiverged = "diverged"
 )
 
+// AnnotationData on a PVC, an EtcdMember or an EtcdSnapshot records what is known about its data, as JSON. The operator sets it.
+const AnnotationData = "etcd-operator.cozystack.io/data"
+
+// DataTrust is Trusted, Disputed, GivenUp, Outvoted or CopyOfWrong. The operator itself chooses only unverified and Trusted data.
+type DataTrust string
+
+// The degrees of trust. The last three are known to be wrong.
+const (
+	TrustTrusted     DataTrust = "Trusted"     // it has agreed with a majority, or a user has kept its group
+	TrustDisputed    DataTrust = "Disputed"    // members differ, and no majority shows who is right
+	TrustGivenUp     DataTrust = "GivenUp"     // a user has annotated its group with replace=diverged
+	TrustOutvoted    DataTrust = "Outvoted"    // it differs from a majority
+	TrustCopyOfWrong DataTrust = "CopyOfWrong" // it was copied from wrong data, and not compared since
+)
+
 // ConsistencyCheck is a comparison of the members' data.
 type ConsistencyCheck struct {
 	// CheckedAt is when the comparison began.
@@ -29,6 +44,10 @@ type ConsistencyCheck struct {
 	Revision int64 `json:"revision"`
 	// Verdict is Agreed, Diverged or Unclear.
 	Verdict ConsistencyVerdict `json:"verdict"`
+	// AgreedAt is when the last comparison began in which all voters held the same data.
+	// +optional
+	AgreedAt *metav1.Time `json:"agreedAt,omitempty"`
+
 	// Compared are the member IDs of the voters that responded, in hexadecimal, sorted.
 	// +optional
 	Compared []string `json:"compared,omitempty"`

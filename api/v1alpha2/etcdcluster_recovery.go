@@ -191,6 +191,14 @@ type RecoveryData struct {
 	// Complete is true if the data certainly has every acknowledged write. Otherwise, writes since writtenAt may be missing.
 	// +optional
 	Complete bool `json:"complete,omitempty"`
+	// Trust says whether the data is known to be right or wrong. It is unset if the data is unverified.
+	// +optional
+	Trust DataTrust `json:"trust,omitempty"`
+
+	// Group names the members that had the same data, if that is disputed or wrong.
+	// +optional
+	Group string `json:"group,omitempty"`
+
 	// Problem says why the copy cannot be used.
 	// +optional
 	Problem string `json:"problem,omitempty"`

@@ -37,8 +37,4 @@ type RestoredVolumesStatus struct {
 	// Names are the names of the PVCs.
 	// +listType=atomic
 	Names []string `json:"names"`
-
-	// Reused is true if new members take over these volumes, because no others are available.
-	// +optional
-	Reused bool `json:"reused,omitempty"`
 }

@@ -11,6 +11,12 @@ type MemberRestore struct {
 	// +optional
 	Until *ArchiveTarget `json:"until,omitempty"`
 
+	// Avoid names snapshots of the archive that are damaged or may have wrong values. The restore replays from an older one, if it can.
+	//
+	// +listType=atomic
+	// +optional
+	Avoid []string `json:"avoid,omitempty"`
+
 	// OrEmpty is true if the member starts empty when the prefix is empty.
 	// +optional
 	OrEmpty bool `json:"orEmpty,omitempty"`

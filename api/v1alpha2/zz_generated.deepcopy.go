@@ -634,6 +634,10 @@ func (in *ClientsFreed) DeepCopy() *ClientsFreed {
 func (in *ConsistencyCheck) DeepCopyInto(out *ConsistencyCheck) {
 	*out = *in
 	in.CheckedAt.DeepCopyInto(&out.CheckedAt)
+	if in.AgreedAt != nil {
+		in, out := &in.AgreedAt, &out.AgreedAt
+		*out = (*in).DeepCopy()
+	}
 	if in.Compared != nil {
 		in, out := &in.Compared, &out.Compared
 		*out = make([]string, len(*in))
@@ -2545,6 +2549,11 @@ func (in *MemberRestore) DeepCopyInto(out *MemberRestore) {
 		in, out := &in.Until, &out.Until
 		*out = new(ArchiveTarget)
 		(*in).DeepCopyInto(*out)
+	}
+	if in.Avoid != nil {
+		in, out := &in.Avoid, &out.Avoid
+		*out = make([]string, len(*in))
+		copy(*out, *in)
 	}
 	if in.Artifact != nil {
 		in, out := &in.Artifact, &out.Artifact

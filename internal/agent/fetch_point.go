@@ -139,6 +139,7 @@ func readRecord(file string, into any) error {
 func (f pointFetch) open(folder store.Folder) (archive.Archive, error) {
 	keys, err := f.keys()
 	reader := task.Reader{Keys: keys.Names(), KnowsKeys: true, RefusesPlain: f.task.Location.RequireEncryption, Version: f.task.EtcdVersion}
+	reader.Avoid = f.task.Until.Avoid
 	return archive.Archive{Folder: folder, Keys: keys, Reader: reader, MaxBytes: f.task.MaxBytes, Progress: f.Progress.merge}, err
 }
 

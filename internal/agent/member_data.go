@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strconv"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
@@ -74,6 +76,11 @@ func (a *Agent) copyMember(ctx context.Context, t task.Task) (*task.MemberData, 
 	if err != nil {
 		return nil, memberDataError(err)
 	}
+	if copied != nil && !t.AcceptsCorrupt {
+		if err := checkAlarms(memberdata.DatabasePath(temporary), copied.MemberID); err != nil {
+			return nil, err
+		}
+	}
 	if err := a.setAccess(t, memberdata.DatabasePath(temporary)); err != nil {
 		return nil, err
 	}
@@ -82,6 +89,21 @@ func (a *Agent) copyMember(ctx context.Context, t task.Task) (*task.MemberData, 
 	}
 	a.Log.Info("copied the member's data directory", "to", t.File)
 	return copied, nil
+}
+
+var errCorruptMember = errors.New("etcd has raised CORRUPT for the member that had this data, so its values may be wrong: " +
+	"name another source with --from, or only this volume to use it anyway")
+
+// checkAlarms refuses the data of a member that etcd has found corrupt. The operator may never have seen the alarm, and would disarm it.
+func checkAlarms(db, memberID string) error {
+	corrupt, err := database.CorruptMembers(db)
+	if err != nil {
+		return memberDataError(err)
+	}
+	if own, _ := strconv.ParseUint(memberID, 16, 64); slices.Contains(corrupt, own) {
+		return withReason(task.SnapshotDamaged, errCorruptMember)
+	}
+	return nil
 }
 
 // linkSnapDir lets the database of a copy go straight to the member's volume. The WAL stays on the node: the volume may be too small.

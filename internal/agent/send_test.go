@@ -13,7 +13,11 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -86,6 +90,27 @@ func TestAVolumeInUseIsReachedButNotFetched(t *testing.T) {
 	defer cancel()
 	if _, err := to.Read(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestDataOfACorruptMemberIsRefused(t *testing.T) {
+	var alarms []database.Entry
+	for id, kind := range map[uint64]etcdserverpb.AlarmType{0xa: etcdserverpb.AlarmType_CORRUPT, 0xb: etcdserverpb.AlarmType_NOSPACE} {
+		key, err := proto.Marshal(&etcdserverpb.AlarmMember{MemberID: id, Alarm: kind})
+		if err != nil {
+			t.Fatal(err)
+		}
+		alarms = append(alarms, database.Entry{Key: key})
+	}
+	db := filepath.Join(t.TempDir(), "db")
+	content := database.Content{OtherBuckets: map[string][]database.Entry{"alarm": alarms}, Rows: func(func([]database.Row, error) bool) {}}
+	if _, err := database.WriteSnapshot(db, content); err != nil {
+		t.Fatal(err)
+	}
+	for member, want := range map[string]error{"a": errCorruptMember, "b": nil, "c": nil} {
+		if err := checkAlarms(db, member); !errors.Is(err, want) {
+			t.Errorf("member %s: got %v, want %v", member, err, want)
+		}
 	}
 }
 

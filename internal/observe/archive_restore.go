@@ -6,8 +6,11 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -63,13 +66,29 @@ func (ro *RecoveryObserver) addLatestPoint(at v1alpha2.SnapshotLocation, reporte
 		source.Revision = reported.Revision
 		source.CurrentAt = reported.Time.Time
 	}
-	for _, o := range ro.snapshots {
-		data := resource.SnapshotData(ro.cluster, o)
-		if ro.isUsableBaseSnapshot(o) && task.SameLocation(o.Spec.Destination, at) && data.Revision > source.Revision {
+	for _, o := range slices.Backward(ro.snapshots) {
+		if !ro.isUsableBaseSnapshot(o) || !task.SameLocation(o.Spec.Destination, at) {
+			continue
+		}
+		source.Mark = ro.marks.OfSnapshot(ro.cluster, o) // a restore begins with the newest base
+		if data := resource.SnapshotData(ro.cluster, o); data.Revision > source.Revision {
 			source.Revision = data.Revision
 			source.CurrentAt = LossBoundOf(&data).CurrentAt
 		}
 	}
+}
+
+// avoidBadBases completes a restore from an archive. Its snapshots may be those of any cluster in the namespace.
+func avoidBadBases(ctx context.Context, from client.Reader, namespace string, r *v1alpha2.MemberRestore) error {
+	if r == nil || r.Until == nil {
+		return nil
+	}
+	var all v1alpha2.EtcdSnapshotList
+	if err := from.List(ctx, &all, client.InNamespace(namespace)); err != nil && !apierrors.IsForbidden(err) { // as for a user of the plugin
+		return listError(&all, err)
+	}
+	r.Avoid = inventory.BasesToAvoid(all.Items, r.Source)
+	return nil
 }
 
 // isUsableBaseSnapshot reports whether the cluster could be restored by replaying an archive on top of o.

@@ -44,7 +44,6 @@ func (s *State) buildOrigin() plan.PreviousClusterSigns {
 		o.Choice = plan.InitialDataChoice(o.UID, chosen.Restore != nil)
 	}
 	if resource.HasBootstrapStarted(c) {
-		o.CopiedVolume = s.copiedVolume()
 		o.RestoredVolumes = s.restoredVolumes()
 		if restored := c.Status.RestoredVolumes; restored != nil {
 			o.ChosenVolumes = s.retainedAmong(restored.Names)
@@ -88,37 +87,18 @@ func (s *State) FindRetainedVolume(name string) *corev1.PersistentVolumeClaim {
 
 // VolumesOfCopiedCluster returns the chosen PVCs of the cluster whose data the first member copies. A manifest may also name those of
 // another cluster, which must not expire.
-func (s *State) VolumesOfCopiedCluster() []string {
-	if s.Restore == nil || s.Restore.Source.PVC == nil {
-		return nil
-	}
-	copied := s.FindRetainedVolume(s.Restore.Source.PVC.ClaimName)
+func (s *State) VolumesOfCopiedCluster(source string) []string {
+	copied := s.FindRetainedVolume(source)
 	return slices.DeleteFunc(s.chosenVolumes(), func(name string) bool {
 		return copied == nil || s.FindRetainedVolume(name).Labels[v1alpha2.LabelClusterUID] != copied.Labels[v1alpha2.LabelClusterUID]
 	})
 }
 
 // chosenVolumes returns the retained PVCs that are the initial data of the cluster.
-func (s *State) chosenVolumes() []string {
-	from := resource.RestoreOf(s.Cluster)
-	if from == nil || from.Volumes == nil {
-		return nil
-	}
-	return s.retainedAmong(*from.Volumes)
-}
+func (s *State) chosenVolumes() []string { return s.retainedAmong(resource.ChosenVolumes(s.Cluster)) }
 
 func (s *State) retainedAmong(names []string) []string {
 	return slices.DeleteFunc(s.RetainedVolumeNames(), func(name string) bool { return !slices.Contains(names, name) })
-}
-
-// copiedVolume returns the PVC that the first member copies, or "".
-func (s *State) copiedVolume() string {
-	for _, m := range s.Members {
-		if from := m.Object.Spec.Restore; from != nil && from.Source.PVC != nil {
-			return from.Source.PVC.ClaimName
-		}
-	}
-	return ""
 }
 
 // restoredVolumes returns the PVCs of status.restoredVolumes that the cluster has not set aside yet. They stay the newest data of their

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
+
 	"github.com/sourcegraph/conc"
 	"k8s.io/utils/ptr"
 
@@ -76,13 +78,7 @@ func (s *State) WithRaftSnapshots(copiedFrom map[string][]string) map[string][]s
 func (s *State) origins() consistency.Origins { return s.originsOf(s.Cluster.Status.CopiedFrom) }
 
 func (s *State) originsOf(copiedFrom map[string][]string) consistency.Origins {
-	origins := consistency.Origins{}
-	for member, all := range copiedFrom {
-		id := ParseID(member)
-		for _, origin := range all {
-			origins[id] = append(origins[id], ParseID(origin))
-		}
-	}
+	origins := inventory.ParseOrigins(copiedFrom)
 	for _, r := range s.raftSnapshots {
 		for _, sender := range r.senders {
 			origins.RecordSnapshot(r.voter, sender)

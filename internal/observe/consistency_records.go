@@ -3,6 +3,9 @@ package observe
 import (
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/utils/ptr"
 
@@ -41,21 +44,19 @@ func IsComparisonPending(c *v1alpha2.EtcdCluster, now time.Time) bool {
 	return consistency.IsPending(requested, last.Time, now, BytesInUse(c))
 }
 
-// disputedGroups returns the member IDs from the last comparison, grouped by identical data.
-func (s *State) disputedGroups() (groups [][]uint64) {
-	for _, group := range ptr.Deref(s.Cluster.Status.Consistency, v1alpha2.ConsistencyCheck{}).Groups {
-		var ids []uint64
-		for _, id := range group {
-			ids = append(ids, ParseID(id))
+// OutvotedIDs returns the listed members that a majority has outvoted.
+func (s *State) OutvotedIDs() (ids []uint64) {
+	for _, m := range s.Members {
+		if m.Entry != nil && s.Marks()[m.Object.Name].Trust == copies.Outvoted {
+			ids = append(ids, m.Entry.ID)
 		}
-		groups = append(groups, ids)
 	}
-	return groups
+	return ids
 }
 
 func (s *State) buildConsistency(now time.Time) plan.Consistency {
 	c := plan.Consistency{Pending: IsComparisonPending(s.Cluster, now)}
-	groups, origins := s.disputedGroups(), s.origins()
+	groups, origins := inventory.DisputedGroups(s.Cluster), s.origins()
 	for i := range groups {
 		var names []string
 		for _, m := range s.Members {

@@ -69,7 +69,7 @@ func (s *State) ContinueScan(ctx context.Context, observed plan.Cluster, scan *S
 
 // advance compares the next page, and reports whether that worked. After maxRounds failures, it drops the voter that has failed.
 func (s *Scan) advance(ctx context.Context, all []voter) bool {
-	voters := slices.DeleteFunc(slices.Clone(all), func(v voter) bool { return s.pages.HashOf(v.id).Missing != "" })
+	voters := slices.DeleteFunc(slices.Clone(all), func(v voter) bool { return !s.pages.Reads(v.id) })
 	page := &s.pages.Page
 	if page.Revision == 0 {
 		_, reached := commonRevision(ctx, voters)

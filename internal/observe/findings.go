@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
@@ -19,6 +21,7 @@ import (
 
 // setFindings sets the findings about m, which plan.Assess judges, and whether a user has requested its replacement.
 func (s *State) setFindings(m *Member, p *plan.Member, now time.Time) {
+	p.Data = s.Marks()[p.Name]
 	p.Findings = new(s.findingsOf(m, p, now))
 	describeProbe(m, p)
 	setPending(m, p)
@@ -80,9 +83,7 @@ func isUnresponsive(p *plan.Member) bool { return !p.Responded() && !p.AccessDen
 
 // findingsOf collects the evidence against m.
 func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.Findings) {
-	if hasDiverged(s.Cluster, p.ID) {
-		all.Comparison = plan.Finding{Reason: v1alpha2.FailureDataDiverged, Message: s.Cluster.Status.Consistency.Message}
-	}
+	all.Comparison = s.comparisonFinding(p)
 	if m.Object.Status.Failure != nil {
 		all.Record = s.recordedFinding(m, now)
 	}
@@ -155,9 +156,16 @@ func (s *State) unheardFor(m *Member, now time.Time) time.Duration {
 	return 0
 }
 
-func hasDiverged(cluster *v1alpha2.EtcdCluster, id uint64) bool {
-	check := cluster.Status.Consistency
-	return check != nil && id != 0 && check.Verdict == v1alpha2.ConsistencyDiverged && slices.Contains(check.Diverged, FormatID(id))
+// comparisonFinding reports a voter that a majority has outvoted, and a learner with wrong data, which no comparison can clear.
+func (s *State) comparisonFinding(p *plan.Member) plan.Finding {
+	if p.Data.Trust != copies.Outvoted && (!p.Data.IsWrong() || p.Role != plan.Learner) {
+		return plan.Finding{}
+	}
+	f := plan.Finding{Reason: v1alpha2.FailureDataDiverged, Message: p.Data.Explain()}
+	if check := s.Cluster.Status.Consistency; check != nil && slices.Contains(check.Diverged, FormatID(p.ID)) {
+		f.Message = check.Message
+	}
+	return f
 }
 
 func (s *State) dataAgreedSince(since time.Time) bool {

@@ -136,7 +136,7 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 			allOf(withFailure("DataInconsistent", minute, 2), withDataCheck("Agreed", 0)), replaceForData,
 		},
 		"diverged data, although it serves: replace": {withDataCheck("Diverged", minute, "a1"), replaceForData},
-		"unclear comparison: no failure":             {withDataCheck("Unclear", minute, "a1"), plan.Member{}},
+		"unclear comparison: no failure":             {withDataCheck("Unclear", minute), plan.Member{}},
 
 		"a failure is over when the member answers": {whileServing(withFailure("DataLost", 0, 0)), plan.Member{}},
 		"a refused Pod is reported although it serves": {

@@ -183,6 +183,9 @@ func RecordedVerdict(m v1alpha2.MemberSummary) fitness.Verdict {
 // setFitness sets whether m is slow or stuck, and for how long the status has reported it as stuck.
 func (s *State) setFitness(m *Member, p *plan.Member, now time.Time) {
 	p.Verdict = s.fitness.Of(p.Name)
+	if s.lacksMeasurements { // otherwise the rules would never reach the restart or the replacement that the operator plans
+		p.StuckNow = p.Stuck != "" && !p.Healthy() && !p.Down
+	}
 	if recorded := summaryOf(s.Cluster, m).NotServing; recorded != nil && p.Stuck != "" {
 		p.StuckFor = timeSince(recorded.Since.Time, now)
 	}

@@ -88,8 +88,9 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 			c.Join.Contact = jo.problemAt(answer)
 		}
 	}
-	if slices.ContainsFunc(c.Join.External, func(m plan.Member) bool { return hasDiverged(jo.cluster, m.ID) }) {
-		c.Join.Divergence = jo.cluster.Status.Consistency.Message
+	check := ptr.Deref(jo.cluster.Status.Consistency, v1alpha2.ConsistencyCheck{})
+	if slices.ContainsFunc(c.Join.External, func(m plan.Member) bool { return slices.Contains(check.Diverged, FormatID(m.ID)) }) {
+		c.Join.Divergence = check.Message
 	}
 }
 

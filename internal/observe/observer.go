@@ -96,6 +96,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	o.findMissingCertificates(ctx, s)
 	o.readCredentials(ctx, from, s)
 	s.fitness = o.earlierHistory(s.Cluster)
+	s.lacksMeasurements = !o.canMeasure()
 	o.queryMembers(ctx, s)
 	o.measure(ctx, s)
 	o.trackCompactions(ctx, from, s)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -32,7 +34,9 @@ type recoveryState struct {
 
 	recoveryPods  []*corev1.Pod // inspection, cleanup and successor Pods
 	successorPVCs []*corev1.PersistentVolumeClaim
+	chosenPVCs    []*corev1.PersistentVolumeClaim // that a new cluster starts from
 	successor     successorState
+	marks         inventory.Marks
 	// volumeTopology has the node or zone that each PVC is bound to, by name. It is read only if a new member reuses a volume.
 	volumeTopology map[string]plan.Topology
 }
@@ -49,6 +53,7 @@ type RecoveryObserver struct {
 
 	memberPods              []string
 	previousPods            []*corev1.Pod
+	previousMembers         []*v1alpha2.EtcdMember
 	pvcs, orphans, setAside []*corev1.PersistentVolumeClaim
 
 	snapshots []*v1alpha2.EtcdSnapshot
@@ -65,13 +70,14 @@ func (s *State) Recovery() *RecoveryObserver {
 		recoveryState: &s.recovery, cluster: s.Cluster,
 		members: s.Members, membersAndSpares: s.membersAndSpares(), memberList: s.MemberList, voters: s.countVoters(),
 		memberPods: s.Pods, previousPods: s.PreviousPods, pvcs: s.pvcs(), orphans: s.Orphans, setAside: s.SetAside,
-		snapshots: s.snapshots, schedules: s.schedules,
+		previousMembers: s.previousMembers, snapshots: s.snapshots, schedules: s.schedules,
 		rootVersion: s.rootVersion, loginError: s.loginError, imageList: s.imageList,
 	}
 }
 
 // readRecovery reads what only a recovery needs.
 func (o *Observer) readRecovery(ctx context.Context, from client.Reader, s *State) error {
+	s.recovery.marks = s.Marks()
 	o.readVolumeTopology(ctx, s)
 	if err := o.readSuccessor(ctx, from, s.Recovery()); err != nil {
 		return err
@@ -83,6 +89,7 @@ func (o *Observer) readRecovery(ctx context.Context, from client.Reader, s *Stat
 func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 	r := plan.Recovery{
 		Voters: ro.possibleVoters(), Leftovers: ro.leftovers(now), Reuse: ro.buildReuse(), UnusedDirectories: ro.unusedData(now),
+		Prepared: ro.preparedCopies(), IsInitial: resource.IsInitialRestore(ro.cluster),
 	}
 	r.Requested, r.Inactive = ro.validateRequest(now)
 	for _, source := range ro.Sources {
@@ -141,7 +148,7 @@ func (ro *RecoveryObserver) tokenProblem(asked *v1alpha2.RecoverySpec, now time.
 		return "it is cancelled"
 	case resource.IsStandby(ro.cluster):
 		return "the cluster is a standby: remove the request, or it takes effect after the promotion"
-	case !ok:
+	case !ok, kind == resource.InitialToken:
 		return "its token is for an EtcdCluster with another UID"
 	case kind == resource.QuorumToken && (loss == nil || loss.Token != asked.Token):
 		return "its token is for an earlier loss of quorum, or for data that can no longer be used"
@@ -186,6 +193,8 @@ func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now ti
 	}
 	switch {
 	case r.Data == nil:
+	case resource.AwaitsInitialRestore(ro.cluster): // the user may have chosen other volumes since
+		c.ConfirmedLoss = plan.LossBound{}
 	case resource.IsIrreversible(r): // the chosen data is the only source now
 		c.ConfirmedLoss.Complete = false
 	case c.HasDataSource && r.Data.Kind == "": // older operator versions recorded the newest source, not the requested one
@@ -211,7 +220,7 @@ func LossBoundOf(data *v1alpha2.RecoveryData) (p plan.LossBound) {
 func DescribeData(source plan.DataSource, complete bool) *v1alpha2.RecoveryData {
 	data := &v1alpha2.RecoveryData{
 		Name: source.Name, Kind: v1alpha2.RecoveryDataKind(source.Kind), ClusterID: source.ClusterID, Revision: source.Revision,
-		Complete: complete,
+		Complete: complete, Trust: v1alpha2.DataTrust(source.Trust), Group: source.Group,
 	}
 	if !source.CurrentAt.IsZero() {
 		data.WrittenAt = &metav1.Time{Time: source.CurrentAt}

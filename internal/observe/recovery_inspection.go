@@ -21,6 +21,10 @@ func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 	if source.Restore == nil || source.Restore.Source.PVC == nil {
 		return
 	}
+	if own := ro.ownPVCOfSuccessor(); own != nil && own.Name == source.Name && !source.MightBeEmpty { // etcd has opened it there
+		source.State = plan.Read
+		return
+	}
 	source.senderPod = ro.findPod(resource.InspectionPodName(ro.cluster, source.Name, source.InUse))
 	source.inspectionPod = cmp.Or(source.senderPod, ro.currentPreview(source))
 	if resource.HasSpeculativeSuccessor(ro.cluster) {
@@ -30,6 +34,7 @@ func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 	source.setDelay(source.inspectionPod)
 	if source.inspectionPod != nil && source.Kind == plan.OnVolume {
 		source.setInspection(source.inspectionPod)
+		ro.checkChosenVolume(source)
 	}
 	ro.setSender(source)
 	awaited := source.senderPod
@@ -100,12 +105,15 @@ func (s *RecoverySource) setInspection(pod *corev1.Pod) {
 	default:
 		m := report.Member
 		s.State = plan.Read
-		s.ClusterID = m.ClusterID
-		s.Term = m.Term
-		s.Index = m.Index
-		s.Revision = max(s.Revision, m.Revision)
 		s.Bytes = max(s.Bytes, m.Bytes)
 		s.LogBytes = m.LogBytes
+		s.isLocked = m.Revision == 0
+		if s.Original == "" {
+			s.ClusterID = m.ClusterID
+			s.Term = m.Term
+			s.Index = m.Index
+			s.Revision = max(s.Revision, m.Revision)
+		}
 	}
 }
 

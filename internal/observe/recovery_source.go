@@ -27,11 +27,15 @@ type RecoverySource struct {
 	Address  task.Sender             // of the Pod that sends it
 
 	inspectionPod, senderPod *corev1.Pod
+	isLocked                 bool // etcd was running on it during the inspection
 }
 
-// FindRecoverySource returns the data source with this name. It panics if there is none.
+// FindRecoverySource returns the data source with this name, or nil.
 func (ro *RecoveryObserver) FindRecoverySource(name string) *RecoverySource {
-	return ro.Sources[slices.IndexFunc(ro.Sources, func(r *RecoverySource) bool { return r.Name == name })]
+	if i := slices.IndexFunc(ro.Sources, func(r *RecoverySource) bool { return r.Name == name }); i >= 0 {
+		return ro.Sources[i]
+	}
+	return nil
 }
 
 // readRecoverySources finds the data sources, if a recovery may need them.
@@ -45,8 +49,8 @@ func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (er
 	}
 	for _, source := range s.recovery.Sources {
 		s.Recovery().findInspectionPod(source)
+		err = cmp.Or(err, avoidBadBases(ctx, from, s.Cluster.Namespace, source.Restore))
 	}
-	s.Recovery().addPreparedCopy()
 	if apierrors.IsForbidden(err) { // a user of the plugin may not read snapshots
 		return nil
 	}
@@ -54,7 +58,11 @@ func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (er
 }
 
 func (ro *RecoveryObserver) addSources(ctx context.Context, from client.Reader, r *v1alpha2.RecoveryStatus) error {
-	switch request := r.Request; {
+	request := r.Request
+	if resource.AwaitsInitialRestore(ro.cluster) { // the user may choose again
+		request.Volumes = append([]string{}, resource.ChosenVolumes(ro.cluster)...)
+	}
+	switch {
 	case r.Restore != nil && r.Data != nil:
 		ro.addChosenData(r)
 	case request.SnapshotRef != nil:
@@ -70,6 +78,7 @@ func (ro *RecoveryObserver) addSources(ctx context.Context, from client.Reader, 
 		}
 	default:
 		ro.addMemberData()
+		ro.addPreparedCopies()
 		ro.addArchives()
 		ro.addSnapshots()
 	}
@@ -100,14 +109,14 @@ func (ro *RecoveryObserver) addChosenData(r *v1alpha2.RecoveryStatus) {
 	case at.MemberData && at.Source.PVC != nil:
 		ro.addVolume(r.Data.Name, at.Source.PVC.ClaimName, at.Source.PVC.SubPath)
 	case at.Until != nil: // only an archive has a restore target
-		ro.addSource(r.Data.Name, plan.InArchive, at)
+		ro.addSource(r.Data.Name, plan.InArchive, at.DeepCopy())
 	case r.Data.Kind != v1alpha2.DataInMember:
 		ro.addSource(r.Data.Name, plan.InSnapshot, at)
 	}
 }
 
 // addMemberData adds the data of voters, learners and spares, and the volumes without an EtcdMember. If no voter has any, it also adds the
-// volume that the last recovery used, if that still exists.
+// volumes of replaced members, and the one that the last recovery used.
 func (ro *RecoveryObserver) addMemberData() {
 	for _, m := range ro.membersAndSpares {
 		switch {
@@ -123,41 +132,21 @@ func (ro *RecoveryObserver) addMemberData() {
 		ro.addVolume(pvc.Name, pvc.Name, "")
 	}
 	last := resource.LastRecoverySource(ro.cluster)
-	if last != nil && !hasVoter && slices.Contains(ro.setAside, findNamed(ro.pvcs, last.Name)) {
-		ro.addVolume(last.Name, last.Name, "")
-	}
-}
-
-// addPreparedCopy adds the volume of a speculative successor, if that counts as a data source.
-func (ro *RecoveryObserver) addPreparedCopy() {
-	pod := ro.SuccessorPod()
-	if !resource.HasSpeculativeSuccessor(ro.cluster) || !isRunning(pod) {
-		return
-	}
-	data := fetchedCopy(pod)
-	data.Name = resource.PVCName(pod.Name)
-	data.State = plan.Read
-	counts := ro.describePreparedCopy(data.Name, resource.SenderOf(pod).Source).IsSource()
-	if pvc := ro.SuccessorPVC(); counts && data.Index > 0 && pvc != nil {
-		ro.successor.isSource = true
-		ro.addSource(data.Name, data.Kind, resource.RestoreMemberData(pvc.Name, resource.DirectoryOf(pvc))).DataSource = data
-	}
-}
-
-func (ro *RecoveryObserver) describePreparedCopy(name, original string) plan.PreparedCopy {
-	p := plan.PreparedCopy{Original: plan.Unreadable}
-	for _, s := range ro.Sources {
-		if s.Name == original {
-			m := findMember(ro.membersAndSpares, s.Member)
-			p.Original = s.State
-			p.HasMemberFailed = m != nil && m.Object.Status.Failure != nil
+	for _, pvc := range ro.setAside {
+		switch {
+		case hasVoter:
+		case last != nil && last.Name == pvc.Name:
+			ro.addVolume(pvc.Name, pvc.Name, "")
+		case ro.isOfReplacedMember(pvc):
+			ro.addVolume(pvc.Name, pvc.Name, "").MightBeEmpty = true // its member was usually replaced for that
 		}
 	}
-	if r := resource.ActiveRecovery(ro.cluster); r != nil {
-		p.IsRequested = true
-		p.IsConfirmed = !resource.IsIrreversible(r) && ro.confirmedData().Name == name
-	}
-	return p
+}
+
+func (ro *RecoveryObserver) isOfReplacedMember(pvc *corev1.PersistentVolumeClaim) bool {
+	notes := pvc.Annotations
+	hadData := notes[v1alpha2.AnnotationMemberID] != "" && notes[v1alpha2.AnnotationEmpty] == ""
+	return hadData && isUsablePVC(pvc) && notes[v1alpha2.AnnotationClusterToken] == ro.cluster.Status.ClusterToken
 }
 
 // mightHaveData reports whether m is a possible data source. A bound PVC is enough, because the evidence that etcd has started may have
@@ -225,6 +214,9 @@ func (ro *RecoveryObserver) addSurvivor(m *Member) {
 func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 	source.Member = m.Object.Name
 	source.MightBeEmpty = !ro.hasStarted(m)
+	if mark, isJudged := ro.marks[source.Member]; isJudged {
+		source.Mark = mark
+	}
 	source.ClusterID = ro.cluster.Status.ClusterID
 	source.Voter = wasVoter(m) && m.Object.Spec.Removal == nil // a leaving member may be removed already, and miss later writes
 	if st := cmp.Or(m.Probe.Status, m.survivorStatus); st != nil {
@@ -239,15 +231,21 @@ func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 	}
 }
 
-// addVolume adds a data directory on a volume of a current or previous member. The default is the directory of the volume's last member.
-func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) {
-	pvc := findNamed(ro.pvcs, pvcName)
+// addVolume adds a data directory on a volume. The default is the directory of the volume's last member.
+func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) *RecoverySource {
+	pvc := cmp.Or(ro.FindPVC(pvcName), findNamed(ro.chosenPVCs, pvcName))
 	if pvc == nil {
-		ro.addSource(name, plan.OnVolume, nil).reject("this cluster has no PersistentVolumeClaim of this name")
-		return
+		source := ro.addSource(name, plan.OnVolume, nil)
+		source.reject("it does not exist, or belongs to another cluster")
+		return source
 	}
 	directory = cmp.Or(directory, resource.DirectoryOf(pvc))
 	source := ro.addSource(name, plan.OnVolume, resource.RestoreMemberData(pvc.Name, directory))
+	record := resource.DataRecordIn(pvc, directory)
+	if slices.Contains(ro.preparedPVCs(), pvc) {
+		record = ro.currentRecord(pvc)
+	}
+	ro.describeCopy(&source.DataSource, record)
 	isSetAside := func(d resource.UnusedData) bool { return d.Directory == directory && !d.SetAsideAt.IsZero() }
 	switch {
 	case directory == resource.DirectoryOf(pvc):
@@ -261,11 +259,21 @@ func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) {
 	if pvc.DeletionTimestamp != nil && ro.findPod(resource.InspectionPodName(ro.cluster, name, false)) == nil {
 		source.reject("it is being deleted")
 	}
+	return source
+}
+
+// FindPVC returns the volume of a current or previous member or of a successor, or nil.
+func (ro *RecoveryObserver) FindPVC(name string) *corev1.PersistentVolumeClaim {
+	return cmp.Or(findNamed(ro.pvcs, name), findNamed(ro.successorPVCs, name))
 }
 
 // describeOwner adds what is known about the member of a volume. That member may write to it until a recovery has stopped it.
 func (ro *RecoveryObserver) describeOwner(source *RecoverySource, pvc *corev1.PersistentVolumeClaim) {
-	if resource.IsSetAside(pvc) {
+	if slices.Contains(ro.chosenPVCs, pvc) {
+		ro.describePreviousOwner(source, pvc)
+		return
+	}
+	if resource.IsSetAside(pvc) || resource.IsSuccessor(pvc) {
 		return
 	}
 	r := resource.ActiveRecovery(ro.cluster)
@@ -300,7 +308,7 @@ func (ro *RecoveryObserver) addSnapshots() {
 	for _, o := range ro.snapshots {
 		problem := SnapshotObstacle(ro.cluster, o)
 		isAncestor := resource.IsAncestor(ro.cluster, o)
-		isUsable := problem == "" && isAncestor
+		isUsable := problem == "" && isAncestor && ro.marks.OfSnapshot(ro.cluster, o).IsSound()
 		if o.Status.Phase != v1alpha2.SnapshotComplete || (count >= offeredSnapshots && (hasUsable || !isUsable)) {
 			continue
 		}
@@ -322,6 +330,7 @@ func (ro *RecoveryObserver) addSnapshot(o *v1alpha2.EtcdSnapshot) {
 	data := resource.SnapshotData(ro.cluster, o)
 	source.ClusterID = data.ClusterID
 	source.Revision = data.Revision
+	source.Mark = ro.marks.OfSnapshot(ro.cluster, o)
 	source.CurrentAt = LossBoundOf(&data).CurrentAt
 	if why := SnapshotObstacle(ro.cluster, o); why != "" {
 		source.reject(why)

@@ -28,7 +28,6 @@ import (
 type successorState struct {
 	missingMount string // a certificate that its Pod needs
 	isNodeDown   bool
-	isSource     bool   // see addPreparedCopy
 	progress     string // of its fetch
 }
 
@@ -39,9 +38,13 @@ func (ro *RecoveryObserver) SuccessorPod() *corev1.Pod {
 
 // SuccessorPVC returns the volume of the recorded successor, or nil.
 func (ro *RecoveryObserver) SuccessorPVC() *corev1.PersistentVolumeClaim {
-	if beside := resource.SuccessorOf(ro.cluster).Beside; beside != "" {
-		return findNamed(ro.pvcs, beside)
+	if record := resource.SuccessorOf(ro.cluster); record != nil && record.Beside != "" {
+		return findNamed(ro.pvcs, record.Beside)
 	}
+	return ro.ownPVCOfSuccessor()
+}
+
+func (ro *RecoveryObserver) ownPVCOfSuccessor() *corev1.PersistentVolumeClaim {
 	return findNamed(ro.successorPVCs, resource.PVCName(resource.SuccessorName(ro.cluster)))
 }
 
@@ -54,6 +57,9 @@ func (ro *RecoveryObserver) SuccessorMember() *v1alpha2.EtcdMember {
 // is the resource version of the Secret with the password.
 func (ro *RecoveryObserver) RestoredAccess(from *v1alpha2.MemberRestore) (access v1alpha2.RestoredAccess, root string) {
 	auth := ro.cluster.Spec.Auth
+	if resource.IsInitialRestore(ro.cluster) { // the member enables authentication as in any new cluster
+		return "", ro.rootVersion
+	}
 	if auth == nil && (from.MemberData || from.Source == v1alpha2.SnapshotLocation{}) { // the cluster's own data stays as it is
 		return "", ""
 	}
@@ -102,6 +108,7 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 	n := plan.Successor{State: plan.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), SharedVolume: record.Beside}
 	n.UsesLastGoodSettings = resource.SuccessorUsesLastGood(ro.cluster)
 	n.Speculative = record.Speculative
+	n.Volume = resource.PVCName(m.Name)
 	n.HasAlternative = ro.hasUntestedSettings()
 	inMemory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if !inMemory {
@@ -114,7 +121,7 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 	case pod != nil:
 		n.Source, n.Outdated = ro.compareSuccessorPod(pod, m)
 		hasOutdatedInput := ro.hasOutdatedImage(pod, m) || (n.Speculative && ro.hasOutdatedSnapshot(pod))
-		n.Outdated = n.Outdated || (hasOutdatedInput && !ro.successor.isSource)
+		n.Outdated = n.Outdated || hasOutdatedInput
 		n.Copy = fetchedCopy(pod)
 		n.State = plan.SuccessorHasPod
 		if record.Grant != nil {
@@ -172,9 +179,6 @@ func (ro *RecoveryObserver) compareSuccessorPod(pod *corev1.Pod, wanted *v1alpha
 	if !ok {
 		return "", true
 	}
-	if ro.successor.isSource { // another successor would have no data
-		return resource.PVCName(pod.Name), !p.Describes(wanted)
-	}
 	if sender := resource.SenderOf(pod); p.Source == "" && !sender.InUse {
 		p.Source = sender.Source
 	}
@@ -182,7 +186,7 @@ func (ro *RecoveryObserver) compareSuccessorPod(pod *corev1.Pod, wanted *v1alpha
 	access, root := ro.RestoredAccess(given.Spec.Restore)
 	// Once the members have stopped, a running successor is kept even if the spec has changed. A normal rollout follows later.
 	keepsTemplate := isRunning(pod) && (resource.IsStoppingMembers(ro.cluster) || resource.IsRebootstrapping(ro.cluster))
-	hasOtherAccess := access != given.Spec.Restore.Access || root != p.Root
+	hasOtherAccess := access != given.Spec.Restore.Access || root != p.Root || given.Spec.InitialAuth != wanted.Spec.InitialAuth
 	hasOtherTLS := given.Spec.PeerURL != wanted.Spec.PeerURL || !equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS)
 	needsOtherTemplate := !keepsTemplate && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
 	// The members may serve while the successor restores. Their clients must not see the revision go back.
@@ -208,7 +212,8 @@ func fetchedCopy(pod *corev1.Pod) plan.DataSource {
 	if m == nil {
 		return plan.DataSource{}
 	}
-	return plan.DataSource{Kind: plan.OnVolume, ClusterID: m.ClusterID, Term: m.Term, Index: m.Index, Revision: m.Revision}
+	at := plan.Position{ClusterID: m.ClusterID, Term: m.Term, Index: m.Index, Revision: m.Revision}
+	return plan.DataSource{Kind: plan.OnVolume, Position: at}
 }
 
 // setProgress sets the state of a successor from the container statuses of its Pod.

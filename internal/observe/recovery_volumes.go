@@ -51,28 +51,23 @@ func (ro *RecoveryObserver) isDisplaced(pod *corev1.Pod) bool {
 	return node != "" && node != pod.Spec.NodeName
 }
 
-const (
-	kindPod = "Pod"
-	kindPVC = "PersistentVolumeClaim"
-)
-
 // FindLeftover returns the object that a step of the planner names.
 func (ro *RecoveryObserver) FindLeftover(o plan.Leftover) client.Object {
-	if o.Kind == kindPod {
+	if o.Kind == plan.LeftoverPod {
 		return ro.findPod(o.Name)
 	}
-	return findNamed(ro.successorPVCs, o.Name)
+	return ro.FindPVC(o.Name)
 }
 
 func (ro *RecoveryObserver) leftovers(now time.Time) (all []plan.Leftover) {
 	for _, pod := range ro.recoveryPods {
 		if ro.describePod(pod, now).IsLeftover() {
-			all = append(all, plan.Leftover{Kind: kindPod, Name: pod.Name})
+			all = append(all, plan.Leftover{Kind: plan.LeftoverPod, Name: pod.Name})
 		}
 	}
-	for _, pvc := range ro.successorPVCs {
-		if pvc.DeletionTimestamp == nil && pvc.Name != resource.PVCName(resource.SuccessorName(ro.cluster)) && !ro.isUsedByMember(pvc) {
-			all = append(all, plan.Leftover{Kind: kindPVC, Name: pvc.Name})
+	for _, pvc := range ro.preparedPVCs() {
+		if ro.isLeftoverPVC(pvc) {
+			all = append(all, plan.Leftover{Kind: plan.LeftoverPVC, Name: pvc.Name})
 		}
 	}
 	slices.SortFunc(all, func(a, b plan.Leftover) int { return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name)) })
@@ -239,18 +234,14 @@ func commonTopology(nodes []*corev1.Node) (place plan.Topology) {
 	return place
 }
 
-// reusesVolumes reports whether the last recovery, or else the restore from volumes, has found that there are no new volumes.
+// reusesVolumes reports whether the last recovery has found that there are no new volumes.
 func reusesVolumes(st *v1alpha2.EtcdClusterStatus) bool {
-	if st.Recovery != nil {
-		return st.Recovery.ReusesVolumes
-	}
-	return st.RestoredVolumes != nil && st.RestoredVolumes.Reused
+	return st.Recovery != nil && st.Recovery.ReusesVolumes
 }
 
 func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
 	st := &ro.cluster.Status
-	hasReplacedVolumes := st.Recovery != nil || st.RestoredVolumes != nil
-	if !hasReplacedVolumes || ro.cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
+	if st.Recovery == nil || ro.cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		return r
 	}
 	r.Recorded = reusesVolumes(st)
@@ -260,28 +251,11 @@ func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
 		switch {
 		case m.Object.Spec.Subdirectory != "":
 			r.ReusedBy = append(r.ReusedBy, m.Object.Name)
-			if pod := ro.podThatMounts(resource.PVCNameOf(m.Object)); pod != nil && isOnOtherNode(m.Pod, pod) {
-				r.BlockedBy = pod.Name
-			}
 		case m.Pod != nil && shortageOf(m.Pod) == plan.LacksVolume:
 			r.Volumeless = append(r.Volumeless, m.Object.Name)
 		}
 	}
 	return r
-}
-
-// podThatMounts returns the Pod of the member that mounts a PVC as the source of its restore, or nil.
-func (ro *RecoveryObserver) podThatMounts(pvc string) *corev1.Pod {
-	for _, m := range ro.members {
-		if m.Pod != nil && resource.PVCNameOf(m.Object) != pvc && slices.Contains(resource.PVCsOf(m.Pod), pvc) {
-			return m.Pod
-		}
-	}
-	return nil
-}
-
-func isOnOtherNode(pod, other *corev1.Pod) bool {
-	return pod != nil && pod.Spec.NodeName != "" && pod.Spec.NodeName != other.Spec.NodeName
 }
 
 func (ro *RecoveryObserver) reusableVolumes() (all []plan.ReusableVolume) {
@@ -300,7 +274,6 @@ func (ro *RecoveryObserver) reusableVolumes() (all []plan.ReusableVolume) {
 		all = append(all, plan.ReusableVolume{
 			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), FailedBefore: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
 			OnMemberNode: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == leaderVolume,
-			Mounted: ro.podThatMounts(pvc.Name) != nil,
 		})
 	}
 	return all

@@ -1,6 +1,8 @@
 package observe
 
 import (
+	"cmp"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -54,12 +56,16 @@ func CanCancel(r *v1alpha2.RecoveryStatus) bool {
 // operator reports that, it may still be setting the previous volumes aside.
 func AwaitsOtherData(c *v1alpha2.EtcdCluster) bool {
 	r := resource.ActiveRecovery(c)
-	return r != nil && resource.IsIrreversible(r) && recoveryObstacle(c, SummarizeRequest(c).Message) == v1alpha2.RecoveryLacksData
+	summary := cmp.Or(SummarizeRequest(c), &RequestSummary{})
+	return r != nil && resource.IsIrreversible(r) && recoveryObstacle(c, summary.Message) == v1alpha2.RecoveryLacksData
 }
 
 // SummarizeRequest describes the request of a cluster, also if the operator has not seen it. It returns nil if there is none.
 func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
 	active := resource.ActiveRecovery(c)
+	if resource.IsInitialRestore(c) { // the condition Ready describes it
+		return nil
+	}
 	unrecorded := UnrecordedRequest(c) != nil
 	s := &RequestSummary{State: RequestWaiting, Message: "the operator has not processed the request yet"}
 	s.CanCancel = unrecorded || CanCancel(active)

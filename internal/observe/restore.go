@@ -3,6 +3,9 @@ package observe
 import (
 	"context"
 	"fmt"
+	"time"
+
+	"k8s.io/utils/ptr"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,6 +24,19 @@ import (
 // immutable, so reapplying an existing manifest would fail.
 const defaultRevisionBump = 1_000_000_000
 
+// RevisionsOfRestore returns what a restore or a recovery adds to the revision of its data, and the lowest revision that it starts at.
+func RevisionsOfRestore(c *v1alpha2.EtcdCluster, now time.Time) (bump, floor int64) {
+	isFirstData := resource.ActiveRecovery(c) == nil || resource.IsInitialRestore(c)
+	if spec := resource.RestoreOf(c); isFirstData && spec != nil && ptr.Deref(spec.RevisionBump, defaultRevisionBump) != defaultRevisionBump {
+		return *spec.RevisionBump, 0
+	}
+	floor = revision.Floor(now)
+	if highest := c.Status.HighestRevision; highest >= floor { // the cluster may have had more writes since, but not a billion
+		floor = highest + defaultRevisionBump
+	}
+	return defaultRevisionBump, floor
+}
+
 // findRestoreSource finds the snapshot, archive, upload or volumes that the cluster bootstraps from. Once the first EtcdMember
 // exists, its spec records the source, and nothing is read again.
 func (o *Observer) findRestoreSource(ctx context.Context, from client.Reader, s *State) error {
@@ -38,16 +54,11 @@ func (o *Observer) findRestoreSource(ctx context.Context, from client.Reader, s 
 	if s.Cluster.Status.ClusterID != "" || len(s.Members) > 0 {
 		return nil
 	}
-	found := &v1alpha2.MemberRestore{RevisionBump: defaultRevisionBump}
-	if spec.RevisionBump != nil {
-		found.RevisionBump = *spec.RevisionBump
-	}
-	if found.RevisionBump == defaultRevisionBump {
-		found.MinRevision = revision.Floor(o.Now())
-	}
 	if spec.Volumes != nil {
-		return s.readRetainedVolumes(ctx, o.APIReader, *spec.Volumes, found)
+		return s.readChosenVolumes(ctx, o.APIReader, *spec.Volumes)
 	}
+	found := &v1alpha2.MemberRestore{}
+	found.RevisionBump, found.MinRevision = RevisionsOfRestore(s.Cluster, o.Now())
 	if up := spec.Upload; up != nil {
 		found.Upload = up.File
 		found.Artifact = &v1alpha2.SnapshotArtifact{Checksum: up.Checksum, StoredBytes: up.SizeBytes}
@@ -60,7 +71,7 @@ func (o *Observer) findRestoreSource(ctx context.Context, from client.Reader, s 
 		found.Standby = resource.IsStandby(s.Cluster)
 		found.OrEmpty = spec.OrEmpty
 		s.Restore = found
-		return nil
+		return avoidBadBases(ctx, from, s.Cluster.Namespace, found)
 	}
 	return s.readSnapshot(ctx, from, spec.SnapshotRef.Name, found)
 }

@@ -20,9 +20,8 @@ func (s *State) FindPreviousMember(name string) *v1alpha2.EtcdMember {
 	return findNamed(s.previousMembers, name)
 }
 
-// readRetainedVolumes reads the PVCs of a previous cluster that a new cluster bootstraps from. Once all are inspected and no longer in use,
-// it sets s.Restore to the PVC with the newest data.
-func (s *State) readRetainedVolumes(ctx context.Context, apiReader client.Reader, names []string, found *v1alpha2.MemberRestore) error {
+// readChosenVolumes reads the PVCs that a new cluster starts from. They need not have the operator's labels, so the cache may lack them.
+func (s *State) readChosenVolumes(ctx context.Context, apiReader client.Reader, names []string) error {
 	s.restoreSource.FromVolumes = true
 	s.restoreSource.PreviousMembers = s.orphanedMembers()
 	for _, pod := range s.PreviousPods {
@@ -31,28 +30,14 @@ func (s *State) readRetainedVolumes(ctx context.Context, apiReader client.Reader
 		}
 	}
 	slices.Sort(s.restoreSource.OwnerlessPods)
-	var inspected plan.Recovery
 	for _, name := range names {
 		pvc := &corev1.PersistentVolumeClaim{}
-		err := apiReader.Get(ctx, client.ObjectKey{Namespace: s.Cluster.Namespace, Name: name}, pvc)
-		if client.IgnoreNotFound(err) != nil {
+		switch err := apiReader.Get(ctx, client.ObjectKey{Namespace: s.Cluster.Namespace, Name: name}, pvc); {
+		case err == nil:
+			s.recovery.chosenPVCs = append(s.recovery.chosenPVCs, pvc)
+		case client.IgnoreNotFound(err) != nil:
 			return fmt.Errorf("get PersistentVolumeClaim %s: %w", name, err)
 		}
-		source := s.Recovery().addSource(name, plan.OnVolume, resource.RestoreMemberData(name, resource.DirectoryOf(pvc)))
-		if err != nil || pvc.DeletionTimestamp != nil {
-			source.reject("it does not exist, or is being deleted")
-			continue
-		}
-		s.describeRetainedVolume(source, pvc)
-		if source.State == plan.Read && !source.InUse {
-			inspected.Sources = append(inspected.Sources, source.DataSource)
-		}
-	}
-	if len(inspected.Sources) == len(names) {
-		newest, _ := inspected.NewestData()
-		found.Source = s.Recovery().FindRecoverySource(newest.Name).Restore.Source
-		found.MemberData = true
-		s.Restore = found
 	}
 	return nil
 }
@@ -67,30 +52,36 @@ func (s *State) orphanedMembers() (all []plan.PreviousMember) {
 	return all
 }
 
-func (s *State) describeRetainedVolume(source *RecoverySource, pvc *corev1.PersistentVolumeClaim) {
-	member := s.FindPreviousMember(pvc.Labels[v1alpha2.LabelMember])
-	mounts := func(pod *corev1.Pod) bool { return slices.Contains(resource.PVCsOf(pod), pvc.Name) }
-	source.InUse = member != nil || slices.ContainsFunc(s.PreviousPods, mounts)
-	s.Recovery().findInspectionPod(source)
-	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
+// describePreviousOwner adds what is known about the member of a previous cluster that may still use a volume.
+func (ro *RecoveryObserver) describePreviousOwner(source *RecoverySource, pvc *corev1.PersistentVolumeClaim) {
+	member := findNamed(ro.previousMembers, pvc.Labels[v1alpha2.LabelMember])
+	writes := func(pod *corev1.Pod) bool {
+		return slices.Contains(resource.PVCsOf(pod), pvc.Name) && !resource.HasEnded(pod)
+	}
+	source.InUse = member != nil || slices.ContainsFunc(ro.previousPods, writes)
+	if member == nil {
+		return
+	}
+	// An inspection Pod cannot read the version of a database in use.
+	own, _ := etcdversion.Parse(ro.cluster.Spec.Version)
+	theirs, _ := etcdversion.Parse(member.Spec.Version)
 	switch {
-	case member != nil && resource.HasOwner(pvc, member.UID):
+	case resource.HasOwner(pvc, member.UID):
 		source.reject("it would be deleted with EtcdMember " + member.Name + ": remove its ownerReferences")
-	case member != nil && s.runsOlderMinorThan(member):
+	case own.LessMinor(theirs):
 		source.reject("its member runs a newer etcd: set spec.version to " + member.Spec.Version)
-	case source.State != plan.Read:
-	case source.Revision == 0 && !source.InUse:
+	}
+}
+
+// checkChosenVolume rejects an inspected volume of another cluster that this one could not serve.
+func (ro *RecoveryObserver) checkChosenVolume(source *RecoverySource) {
+	quota := resource.Quota(resource.OptionsOf(ro.cluster), resource.NewVolumeSize(ro.cluster))
+	switch {
+	case source.State != plan.Read || findNamed(ro.chosenPVCs, source.Name) == nil:
+	case source.isLocked && !source.InUse:
 		source.reject("a running etcd has locked it: stop that, and delete the Pod " + source.inspectionPod.Name)
 	case !plan.FitsQuota(source.Bytes, quota):
 		source.reject(fmt.Sprintf("its database has %d MiB, and the quota is %d MiB: raise storage.size and options.quotaBackendBytes",
 			source.Bytes>>20, quota>>20))
 	}
-}
-
-// runsOlderMinorThan reports whether the spec has an older minor version than m. An inspection Pod cannot read the version of a database in
-// use.
-func (s *State) runsOlderMinorThan(m *v1alpha2.EtcdMember) bool {
-	own, _ := etcdversion.Parse(s.Cluster.Spec.Version)
-	other, _ := etcdversion.Parse(m.Spec.Version)
-	return own.LessMinor(other)
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"testing"
 
+	"github.com/cozystack/etcd-operator/internal/plan"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -28,6 +30,9 @@ func TestNewestRetainedVolumeIsChosenOnceNoneCanChange(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := restoringState()
+			s.Cluster.Spec.Bootstrap.Restore = &v1alpha2.RestoreSpec{Volumes: &[]string{"a", "b"}}
+			s.Cluster.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryChecking}
+			s.Cluster.Status.Recovery.Request.Token = resource.RecoveryToken(resource.InitialToken, s.Cluster.UID, 0)
 			s.recovery.recoveryPods = []*corev1.Pod{
 				finishedReader(t, resource.InspectionPodName(s.Cluster, "a", false), task.MemberData{Term: 2, Index: 9, Revision: 5}),
 				finishedReader(t, resource.InspectionPodName(s.Cluster, "b", tc.readInUse), tc.data),
@@ -37,12 +42,13 @@ func TestNewestRetainedVolumeIsChosenOnceNoneCanChange(t *testing.T) {
 				&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
 					Namespace: "n", Name: "b", Annotations: map[string]string{v1alpha2.AnnotationSubdirectory: "member-4"},
 				}})
-			if err := s.readRetainedVolumes(t.Context(), live, []string{"a", "b"}, &v1alpha2.MemberRestore{}); err != nil {
-				t.Fatal(err)
-			}
+			kubetest.Must(t, s.readChosenVolumes(t.Context(), live, []string{"a", "b"}))
+			kubetest.Must(t, s.readRecoverySources(t.Context(), live))
 			got := ""
-			if s.Restore != nil {
-				got = s.Restore.Source.PVC.ClaimName + "/" + s.Restore.Source.PVC.SubPath
+			if r := s.Recovery(); r.Sources[1].State == plan.Read {
+				newest, _ := r.buildRecovery(noon).NewestData()
+				at := r.FindRecoverySource(newest.Name).Restore.Source.PVC
+				got = at.ClaimName + "/" + at.SubPath
 			}
 			if got != tc.want {
 				t.Errorf("the cluster starts from %q, want %q", got, tc.want)

@@ -97,11 +97,12 @@ type State struct {
 	allowsCustomization bool
 	ignored             plan.Condition
 
-	QueriedAt  time.Time        // just before the members were queried
-	MemberList *etcd.MemberList // nil if no voter could be queried
-	join       joinState
-	recovery   recoveryState
-	fitness    fitness.History
+	QueriedAt         time.Time        // just before the members were queried
+	MemberList        *etcd.MemberList // nil if no voter could be queried
+	join              joinState
+	recovery          recoveryState
+	fitness           fitness.History
+	lacksMeasurements bool // fitness has only the verdicts in the status, as in the plugin
 }
 
 // Member is one member with its Kubernetes objects, its probe result and its entry in etcd's member list.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -102,13 +104,21 @@ func volumeRefusal(c *metav1.Condition, now time.Time) string {
 	return c.Reason + ": " + c.Message
 }
 
-// GrownVolumeSize returns status.grownVolumeSize: the largest size in the status or on an EtcdMember. So it survives both a lost status and
-// a recovery that replaces all members.
+// GrownVolumeSize returns status.grownVolumeSize: the largest size in the status, on an EtcdMember, or of a PVC that somebody else has
+// enlarged or that the cluster starts from. So it survives both a lost status and a recovery that replaces all members.
 func (s *State) GrownVolumeSize() *apiresource.Quantity {
 	var reached []apiresource.Quantity
 	for _, m := range s.Members {
 		if g := m.Object.Spec.VolumeGrowth; g != nil && g.Reached.Cmp(m.Object.Spec.Storage.Size) > 0 {
 			reached = append(reached, g.Reached)
+		}
+		if size, ok := sizeAbove(m.PVC, resource.RequestedSize(m.Object)); ok && m.Object.Status.IsVoter {
+			reached = append(reached, size)
+		}
+	}
+	for _, pvc := range s.recovery.chosenPVCs {
+		if size, ok := sizeAbove(pvc, s.Cluster.Spec.Storage.Size); ok {
+			reached = append(reached, size)
 		}
 	}
 	if recorded := s.Cluster.Status.GrownVolumeSize; recorded != nil {
@@ -118,4 +128,11 @@ func (s *State) GrownVolumeSize() *apiresource.Quantity {
 		return nil
 	}
 	return new(slices.MaxFunc(reached, func(a, b apiresource.Quantity) int { return a.Cmp(b) }))
+}
+
+// sizeAbove returns the size that a PVC requests and has, if that is above expected. More capacity than was requested does not count:
+// a local disk has the size that it has.
+func sizeAbove(pvc *corev1.PersistentVolumeClaim, expected apiresource.Quantity) (apiresource.Quantity, bool) {
+	size := resource.SizeOf(pvc, expected)
+	return size.Requested, size.Requested.Cmp(expected) > 0 && size.Capacity.Cmp(size.Requested) >= 0
 }

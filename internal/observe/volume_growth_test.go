@@ -34,6 +34,22 @@ func TestOnlyMemberThatAFullVolumeHasStoppedGetsRoom(t *testing.T) {
 	}
 }
 
+func TestNewVolumesAreAsLargeAsOneThatWasEnlargedByHand(t *testing.T) {
+	for _, tc := range []struct{ requested, capacity, want string }{{"2Gi", "2Gi", "2Gi"}, {"2Gi", "1Gi", "<nil>"}, {"1Gi", "500Gi", "<nil>"}} {
+		s := healthyState()
+		m := s.Members[0]
+		m.Object.Spec.Storage.Size = apiresource.MustParse("1Gi")
+		m.Object.Status.IsVoter = true
+		m.PVC = resource.PVC(m.Object)
+		m.PVC.Spec.Resources.Requests[corev1.ResourceStorage] = apiresource.MustParse(tc.requested)
+		m.PVC.Status.Phase = corev1.ClaimBound
+		m.PVC.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse(tc.capacity)}
+		if got := s.GrownVolumeSize().String(); got != tc.want {
+			t.Errorf("%+v: got %s", tc, got)
+		}
+	}
+}
+
 func TestStandbyGetsTheQuotaOfItsGrownVolume(t *testing.T) {
 	s := healthyState()
 	s.standbySize = 400 * mib

@@ -21,6 +21,10 @@ type Facts Cluster
 // remediations have helped, which members need a restart to get more space, and the Assessment.
 func Assess(f Facts) Cluster {
 	c := f.withMembersJudged().WithRemediationsJudged().WithRestartsForSpace()
+	c.Members = withStuckJudged(c)
+	if c.Spare.IsReady() {
+		c.Members = withVanishedLost(c)
+	}
 	c.Avoid = DomainsToAvoid(c)
 	c.ReservesDisruption = ExpectsDisruption(c)
 	return c

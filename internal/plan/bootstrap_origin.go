@@ -27,7 +27,6 @@ type PreviousClusterSigns struct {
 	RetainedVolumes  []string          // volumes that previous clusters with this name have retained
 	PreviousClusters []PreviousCluster // these clusters, the newest first; known only until the bootstrap starts
 	ChosenVolumes    []string          // the retained volumes that are the initial data
-	CopiedVolume     string            // the one with the newest data, once the first member exists
 	RestoredVolumes  []string          // the chosen volumes, once a member has their data
 
 	Choice      string // the user's choice in startWithAnnotation, as InitialDataChoice formats it

@@ -23,7 +23,7 @@ func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
 	case "start-with-error":
 		c.Origin.ChoiceError = a.Vals[0]
 	case "chosen-volumes":
-		c.Origin.ChosenVolumes, c.Origin.CopiedVolume = a.Vals, a.Vals[0]
+		c.Origin.ChosenVolumes = a.Vals
 	case "restored-volumes":
 		c.Origin.RestoredVolumes = a.Vals
 	case "retained-volumes", "older-volumes": // each argument adds a previous cluster

@@ -208,7 +208,7 @@ type Restore struct {
 	Obstacle string // why no member can start from the snapshot yet; empty if one can
 	Reason   string // reason for the condition; Restoring if the obstacle may be transient
 
-	FromVolumes     bool // the first member is still to be created, from the newest of Recovery.Sources
+	FromVolumes     bool // the first member is still to be created, by a recovery from volumes
 	PreviousMembers []PreviousMember
 	OwnerlessPods   []string // Pods of the previous cluster that are not deleted with its EtcdMembers
 }
@@ -254,6 +254,13 @@ type UnknownMember struct {
 	Remains  bool   // the Pod or the volume of that member still exists
 	Learner  bool
 	External bool // it is an external member of a join whose spec.join was removed
+}
+
+func (u UnknownMember) asMember() Member {
+	if u.Learner {
+		return Member{ID: u.ID, Role: Learner}
+	}
+	return Member{ID: u.ID, Role: Voter}
 }
 
 // ObjectKind is the kind of an object that belongs to the cluster as a whole. Its value appears in messages.

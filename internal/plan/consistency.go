@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
@@ -102,23 +104,11 @@ func isLastOfGroup(c Cluster, m Member) bool {
 	})
 }
 
-// hasGivenUpData reports whether m, or another member with the same data, is annotated with replace=diverged.
-func (c Consistency) hasGivenUpData(m Member) bool {
-	isGivenUp := func(name string) bool { return slices.Contains(c.GivenUp, name) }
-	return isGivenUp(m.Name) || slices.ContainsFunc(c.Groups, func(group []string) bool {
-		return slices.Contains(group, m.Name) && slices.ContainsFunc(group, isGivenUp)
-	})
-}
-
-func (c Cluster) hasWrongData(m Member) bool {
-	return hasDiverged(m) || c.Consistency.hasGivenUpData(m)
-}
-
 // leadWithKeptData transfers leadership away from a member with wrong data. It runs before members are added, because they copy the leader.
 func leadWithKeptData(c Cluster) (Decision, bool) {
 	leader, ok := c.firstMember(isLeader)
-	wouldBeCopied := hasDiverged(leader) && c.count(isJoiner) > 0 // replacing the leader may be blocked by Manual mode or maxPerHour
-	isWrong := wouldBeCopied || c.Consistency.hasGivenUpData(leader)
+	wouldBeCopied := leader.Data.IsWrong() && c.count(isJoiner) > 0 // replacing the leader may be blocked by Manual mode or maxPerHour
+	isWrong := wouldBeCopied || leader.Data.Trust == copies.GivenUp
 	if !ok || !isWrong {
 		return noDecision()
 	}

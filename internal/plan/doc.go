@@ -2,8 +2,10 @@
 //
 // The package is pure: it uses no clock, no I/O, no Kubernetes client and no etcd client. The observed state goes in as a Cluster, and a
 // Decision comes out. The rules are in rules.go, in seven stages that apply in order. If the state of a member is unknown, it counts as
-// unhealthy. Three files hold what all rules share:
+// unhealthy. These files hold what all rules share:
 //
+//   - gate.go: checks the effect of each step against the invariants, whichever rule has returned it
+//   - copies.go: may a copy of the data be deleted, or be copied?
 //   - admissibility.go: may a member be added, promoted, removed or replaced?
 //   - interrupt.go: may a member be unavailable now, for a restart, a defragmentation or a comparison?
 //   - evidence.go: which failures mean that a member is lost?
@@ -26,5 +28,6 @@
 //
 // The subpackages decide about one member's Pod and volume (provision), certificates (trust), users (auth), JWT keys (signing), snapshots
 // (backup), data comparisons (consistency), the progress of an EtcdDefrag (defrag), which installation owns a cluster (ownership), and
-// which cluster goes first (precedence). fitness evaluates measurements, and progress has the shared statuses and delays.
+// which cluster goes first (precedence). fitness evaluates measurements, copies has the marks of data, and progress the
+// shared statuses and delays.
 package plan

@@ -16,9 +16,6 @@ type (
 	FinishJoin struct{}
 )
 
-func (BeginJoin) step()  {}
-func (FinishJoin) step() {}
-
 // ifSpecCompatible skips a rule during a join while the spec is incompatible with the external cluster.
 func ifSpecCompatible(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, bool) {
 	return func(c Cluster) (Decision, bool) {

@@ -3,6 +3,8 @@ package plan
 import (
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
@@ -37,6 +39,7 @@ type Member struct {
 	Failure
 
 	Container Container
+	Data      copies.Mark // whether its data can be trusted
 
 	// Findings are set only in Facts. Assess turns them into Failure and Damage.
 	Findings *Findings

@@ -98,11 +98,7 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 		return stall(reasons.UnknownMember, fmt.Sprintf("etcd lists member %s, whose EtcdMember and volume are gone: "+
 			"remove it from etcd, or set spec.memberReplacement.mode to Automatic", id))
 	}
-	role := Voter
-	if s.Learner {
-		role = Learner
-	}
-	if refusal := MayRemove(c, Member{ID: s.ID, Role: role}); !refusal.Allowed() {
+	if refusal := MayRemove(c, s.asMember()); !refusal.Allowed() {
 		return waitForInvariant(reasons.RemovalRefused,
 			fmt.Sprintf("cannot remove member %s, whose EtcdMember and volume are gone: %s", id, refusal), refusal, progress.RetryDelay)
 	}

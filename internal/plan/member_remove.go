@@ -81,7 +81,7 @@ func NextLeader(c Cluster, m Member) (Member, bool) {
 // healthyVoterExcept finds a healthy voter other than m. It tries the filters in kinds in order, and uses the first that any voter passes.
 // Among those voters the choice rotates every few seconds, because all writes wait while the chosen one fails to take over leadership.
 func healthyVoterExcept(c Cluster, m Member, kinds ...func(Member) bool) (Member, bool) {
-	mayLead := func(o Member) bool { return isHealthyVoter(o) && o.Name != m.Name && !c.hasWrongData(o) } // learners copy the leader
+	mayLead := func(o Member) bool { return isHealthyVoter(o) && o.Name != m.Name && !o.Data.IsWrong() } // learners copy the leader
 	for _, is := range kinds {
 		if fit := c.membersThat(func(o Member) bool { return mayLead(o) && is(o) }); len(fit) > 0 {
 			return fit[int(c.SinceLastStep/progress.RepairDelay)%len(fit)], true

@@ -39,6 +39,7 @@ const (
 type Recovery struct {
 	Phase     RecoveryPhase // of the last recovery, as recorded in status; empty if there was none
 	Requested bool          // spec.recovery has a valid new request, which the status does not record yet
+	IsInitial bool          // it gives a new cluster its first data: see restore_volumes.go
 	Inactive  Condition     // why the request in the spec has failed or has no effect; empty otherwise
 	Confirmation
 	Preparation Preparation // as recorded in status
@@ -49,6 +50,7 @@ type Recovery struct {
 	SafetySnapshot SafetySnapshot
 
 	Sources   []DataSource // candidates to recover from
+	Prepared  []DataSource // the volumes of all successors since the last recovery, also if a request names other data
 	Voters    int          // how many voters the cluster may have had
 	Successor Successor
 	Leftovers []Leftover // Pods and PVCs to delete
@@ -77,6 +79,12 @@ type SafetySnapshot struct {
 
 // Leftover is a Pod or a volume that a recovery has created, and no longer needs.
 type Leftover struct{ Kind, Name string }
+
+// The kinds of leftovers.
+const (
+	LeftoverPod = "Pod"
+	LeftoverPVC = "PersistentVolumeClaim"
+)
 
 const (
 	// ConfirmationTimeout is how long a request is valid by default: enough for a slow volume attachment, and to restore 2 GiB.
@@ -107,7 +115,8 @@ func ReachedPhase(c Cluster) RecoveryPhase {
 // versions also went back from Forming to Stopping, when the previous members were already retired.
 func (c Cluster) canAbortRecovery() bool {
 	isForming := !c.isFormed() && len(c.InitialMembers) > 0 && len(c.SetAside) > 0
-	return c.Recovery.Phase == RecoveryChecking || (c.Recovery.Phase == RecoveryStopping && !isForming)
+	isEarly := c.Recovery.Phase == RecoveryChecking || (c.Recovery.Phase == RecoveryStopping && !isForming)
+	return isEarly && !c.Recovery.IsInitial
 }
 
 // recoverCluster drives a recovery until the cluster can be re-bootstrapped. While the recovery is only waiting and no member has stopped,
@@ -117,7 +126,7 @@ func recoverCluster(c Cluster) (Decision, bool) {
 		return d, ok
 	}
 	d, ok := decideRecovery(c)
-	return d, ok && (d.Advances() || c.Recovery.HasStopped())
+	return d, ok && (d.Advances() || c.Recovery.HasStopped() || c.Recovery.awaitsInitialData())
 }
 
 // awaitRecovery blocks restarts and moves while a recovery is prepared, because the recovery Pods may share the members' volumes.
@@ -146,7 +155,7 @@ func Recovering(c Cluster, d Decision) (Condition, RecoveryObstacle) {
 func decideRecovery(c Cluster) (Decision, bool) {
 	d, ok := advanceRecovery(c)
 	if why := c.refusalOf(d.Step); why != "" {
-		d, ok = c.awaitInRecovery(why)
+		d, ok = c.awaitInRecovery(why + c.successorQuotaAdvice())
 	}
 	if why := c.whyConfirmationEnded(d); why != "" && c.canAbortRecovery() {
 		d, ok = c.failRecovery(why)
@@ -172,6 +181,8 @@ func (c Cluster) whyConfirmationEnded(next Decision) string {
 
 func advanceRecovery(c Cluster) (Decision, bool) {
 	switch r := c.Recovery; {
+	case r.awaitsInitialData():
+		return restoreVolumes(c)
 	case r.Requested && !r.isActive():
 		return takeStep(BeginRecovery{RecoveryChecking}, reasons.Recovering, "preparing the recovery requested in spec.recovery")
 	case r.Requested && c.isRecoveryStuck():
@@ -399,6 +410,9 @@ func (c Cluster) cannotForm(m Member) bool {
 
 // failRecovery aborts a recovery: the rule "resume" then starts the paused members. After the point of no return, it stalls instead.
 func (c Cluster) failRecovery(why string) (Decision, bool) {
+	if c.Recovery.awaitsInitialData() {
+		return stall(reasons.VolumesRetained, why+"; "+c.Origin.otherVolumesAdvice())
+	}
 	if !c.canAbortRecovery() {
 		return noUsableData.mark(stall(reasons.NoUsableData, "the recovery cannot continue, and the previous members are already retired: "+why+
 			"; fix this cause, or choose other data with kubectl etcd restore --in-place"))
@@ -408,7 +422,10 @@ func (c Cluster) failRecovery(why string) (Decision, bool) {
 }
 
 func (c Cluster) awaitInRecovery(message string) (Decision, bool) {
-	if c.Recovery.Phase == RecoveryChecking {
+	switch {
+	case c.Recovery.IsInitial:
+		return waitFor(reasons.Restoring, message, progress.RetryDelay)
+	case c.Recovery.Phase == RecoveryChecking:
 		return waitFor(reasons.RecoveryPending, message, progress.RetryDelay)
 	}
 	return waitFor(reasons.Recovering, message, progress.RetryDelay)

@@ -31,7 +31,7 @@ const (
 type Preparation struct {
 	State          PreparationState
 	Message        string
-	KeepsSuccessor bool // otherwise the status forgets the successor, whose Pod and volume are then deleted as leftovers
+	KeepsSuccessor bool // otherwise the status forgets the successor, whose Pod and volume are then leftovers
 }
 
 // PreparationAfter returns the preparation that the status should record, whichever rule has made the decision d.
@@ -63,6 +63,8 @@ func decidePreparation(c Cluster) (Preparation, Decision) {
 		return r.Preparation, Decision{}
 	case c.Disabled && r.Successor.State != SuccessorVerified:
 		return Preparation{PreparationWaiting, "reconciliation is disabled", true}, Decision{}
+	case source.Name != "" && source.Name == r.Successor.Volume: // it is set aside, and then copied like any other volume
+		return Preparation{State: PreparationWaiting, Message: source.Name + " has the newest data, because its original is lost"}, Decision{}
 	case needsRoom:
 		return Preparation{State: PreparationWaiting, Message: hindered.Name + " needs a node or quota first"}, Decision{}
 	}
@@ -153,18 +155,13 @@ func (c Cluster) lacksRoomForSpeculation(s DataSource) bool {
 // hasStaleCopy reports whether the copy of a speculative successor may differ from the volume source. While that is in use, it was
 // inspected at another time, so only a later end of its WAL counts.
 func (n Successor) hasStaleCopy(source DataSource) bool {
-	if !n.Speculative || n.State != SuccessorVerified || source.Kind != OnVolume {
+	if !n.Speculative || n.State != SuccessorVerified || source.Kind != OnVolume || source.Original != "" {
 		return false
 	}
 	if source.InUse {
-		return n.Copy.Index == 0 || (!source.endsLike(n.Copy) && source.isNewerThan(n.Copy))
+		return n.Copy.Index == 0 || (!source.endsLike(n.Copy.Position) && source.isNewerThan(n.Copy))
 	}
-	return !source.endsLike(n.Copy)
-}
-
-// endsLike reports whether two Raft logs end with the same entry. Raft guarantees that all earlier entries are then the same too.
-func (s DataSource) endsLike(other DataSource) bool {
-	return s.Index > 0 && s.ClusterID == other.ClusterID && s.Term == other.Term && s.Index == other.Index
+	return !source.endsLike(n.Copy.Position)
 }
 
 // NeedsScan reports whether an inspection of s must read the whole database to find damage. It need not if etcd has opened a copy of s.

@@ -24,19 +24,3 @@ func (p Preview) IsCurrent() bool {
 		return p.AgeAtRequest < readingTimeout
 	}
 }
-
-// PreparedCopy is the volume of a speculative successor. If the original is lost, it may have the last copy of the data.
-type PreparedCopy struct {
-	Original        ReadingState // Unreadable if it is gone
-	HasMemberFailed bool         // the member with the original
-	IsRequested     bool         // a recovery is active
-	IsConfirmed     bool         // that recovery names this volume, and can still be aborted
-}
-
-// IsSource reports whether p is a data source under its own name. No WAL is left to show how current it is, so it needs its own consent.
-func (p PreparedCopy) IsSource() bool {
-	if p.IsRequested {
-		return p.IsConfirmed
-	}
-	return p.Original == Unreadable || (p.Original != Read && p.HasMemberFailed)
-}

@@ -20,18 +20,3 @@ func TestPreviewCountsUnlessItsResultMayChange(t *testing.T) {
 		}
 	}
 }
-
-func TestPreparedCopyNeedsALostOriginalAndItsOwnConsent(t *testing.T) {
-	for prepared, want := range map[PreparedCopy]bool{
-		{Original: Read, HasMemberFailed: true}:                   false,
-		{Original: Reading}:                                       false,
-		{Original: Reading, HasMemberFailed: true}:                true,
-		{Original: Unreadable}:                                    true,
-		{Original: Unreadable, IsRequested: true}:                 false,
-		{Original: Reading, IsRequested: true, IsConfirmed: true}: true,
-	} {
-		if got := prepared.IsSource(); got != want {
-			t.Errorf("%+v: IsSource = %t", prepared, got)
-		}
-	}
-}

@@ -13,17 +13,6 @@ import (
 // Inspection Pods mount the volumes read-only, and report where each Raft log ends. The newest copy wins, unless it could lose more writes
 // than the user has confirmed.
 
-// SourceKind says where a copy of the data is, with the same values as in package v1alpha2.
-type SourceKind string
-
-// The kinds of sources.
-const (
-	OnVolume   SourceKind = "Volume"
-	InSnapshot SourceKind = "Snapshot"
-	InArchive  SourceKind = "Archive"
-	InMember   SourceKind = "Member" // a member that runs, and cannot pause
-)
-
 // ReadingState is how far the operator has read a copy of the data.
 type ReadingState int
 
@@ -46,28 +35,6 @@ const (
 	SenderReady
 	SenderKnown // the successor knows the sender's address
 )
-
-// DataSource is a copy of the data that a recovery could use.
-type DataSource struct {
-	Name         string // of the PersistentVolumeClaim, the snapshot or the member
-	Kind         SourceKind
-	Member       string // the current member that has it; empty if there is none
-	Voter        bool   // that member votes
-	MightBeEmpty bool   // nothing shows that this member has ever started
-	InUse        bool   // it is a volume, and a member may still write to it
-	State        ReadingState
-	ReadingFor   time.Duration
-	Sender       SenderState
-	Why          string // why it cannot be used, or what its Pod waits for
-
-	LacksSELinuxLevel bool // its member runs, and may crash when another Pod mounts the volume
-	IsNodeFull        bool // there is no room for the Pod that inspects it or, after that, for the Pod that sends it
-
-	CurrentAt   time.Time // when it last had every acknowledged write; zero if that is unknown
-	Revision    int64     // its newest revision, or a slightly higher estimate; 0 if that is unknown
-	ClusterID   string
-	Term, Index uint64 // of the last entry in its Raft log; 0 unless it is a volume that was read
-}
 
 // LossBound is what the status guarantees about a recovery: its data source, and the most that it can lose.
 type LossBound struct {
@@ -92,39 +59,20 @@ func (s DataSource) describe() string {
 	return s.Name
 }
 
-// staleness ranks the kinds of sources if their revisions do not. Member data comes first, because its users and leases are exact. An
-// archive comes before a snapshot, because it may extend beyond its known revision.
-var staleness = map[SourceKind]int{InArchive: 1, InSnapshot: 2}
-
-// IsBackup reports whether s is a snapshot or an archive.
-func (s DataSource) IsBackup() bool { return staleness[s.Kind] > 0 }
-
-// isNewerThan compares two sources. Raft logs of the same cluster are compared as in an election: by the term and index of the last entry.
-// Otherwise the revision decides, because a snapshot has no Raft log, and terms restart after a recovery. A snapshot can be newer than a
-// member that was down for long.
-func (s DataSource) isNewerThan(other DataSource) bool {
-	switch areLogs := s.Index > 0 && other.Index > 0 && s.ClusterID == other.ClusterID; {
-	case areLogs && s.Term != other.Term:
-		return s.Term > other.Term
-	case areLogs && s.Index != other.Index:
-		return s.Index > other.Index
-	case staleness[s.Kind] != staleness[other.Kind] && (min(s.Revision, other.Revision) == 0 || s.Revision == other.Revision):
-		return staleness[s.Kind] < staleness[other.Kind]
-	case s.Revision != other.Revision:
-		return s.Revision > other.Revision
-	}
-	return s.CurrentAt.After(other.CurrentAt)
-}
-
+// newest returns the newest of the sources that count and may be used.
 func (r Recovery) newest(counts func(DataSource) bool) (newest DataSource, ok bool) {
+	isCandidate := func(s DataSource) bool {
+		original, hasOriginal := findCopy(r.Sources, s.Original) // it is at least as new, and its WAL shows how new
+		return counts(s) && r.mayUse(s) && (!hasOriginal || !counts(original))
+	}
 	for _, s := range r.Sources {
-		if counts(s) && (!ok || s.isNewerThan(newest)) {
+		if isCandidate(s) && (!ok || s.isNewerThan(newest)) {
 			newest = s
 			ok = true
 		}
 	}
 	for _, s := range r.Sources { // among equals, the one that is copied already
-		if counts(s) && s.Name == r.Successor.Source && s.endsLike(newest) && s.Revision >= newest.Revision {
+		if isCandidate(s) && s.Name == r.Successor.Source && s.endsLike(newest.Position) && s.Revision >= newest.Revision {
 			return s, true
 		}
 	}
@@ -164,15 +112,16 @@ func (c Cluster) PlannedData() (DataSource, bool) {
 }
 
 // LossBoundOf returns what a recovery from s, the newest source, may lose. It loses nothing if the Raft logs of enough voters were read
-// (see IsDataComplete), and s is a Raft log too. Being the newest, s then has all their acknowledged writes, even if it is a learner's.
+// (see IsDataComplete), and s is a sound Raft log that is at least as long. It then has all their acknowledged writes, even if it is a
+// learner's.
 func (r Recovery) LossBoundOf(s DataSource) LossBound {
 	logs := 0
 	for _, other := range r.Sources {
-		if other.Voter && other.State == Read && other.Index > 0 && other.ClusterID == s.ClusterID {
+		if other.Voter && other.State == Read && other.Index > 0 && other.ClusterID == s.ClusterID && !other.hasLongerLogThan(s.Position) {
 			logs++
 		}
 	}
-	return LossBound{s.Name, s.CurrentAt, s.Index > 0 && IsDataComplete(r.Voters, logs)}
+	return LossBound{s.Name, s.CurrentAt, s.Index > 0 && s.IsSound() && IsDataComplete(r.Voters, logs)}
 }
 
 // IsWithinLossBound reports whether a recovery from s, the newest source, loses no more than the user has confirmed.
@@ -181,7 +130,8 @@ func (r Recovery) IsWithinLossBound(agreed LossBound, s DataSource) bool {
 		return complete
 	}
 	// s is the newest source. So if the confirmed source was read too, s is at least as new.
-	isNewer := slices.ContainsFunc(r.Sources, func(o DataSource) bool { return o.Name == agreed.Name && o.State == Read && !o.isSilent() })
+	confirmed, _ := findCopy(r.Sources, agreed.Name)
+	isNewer := confirmed.State == Read && !confirmed.isSilent() && r.mayUse(confirmed)
 	isLater := !agreed.CurrentAt.IsZero() && !s.CurrentAt.Before(agreed.CurrentAt)
 	return agreed.Name == "" || agreed.Name == s.Name || isNewer || isLater
 }
@@ -224,28 +174,36 @@ func chooseSource(c Cluster) (DataSource, Decision, bool) {
 	suffices := found && r.IsWithinLossBound(r.ConfirmedLoss, newest)
 	d, ok := readVolumes(c)
 	if !ok {
-		d, ok = awaitReading(c, suffices)
+		d, ok = awaitReading(c, newest, suffices)
 	}
-	// If the user named the volumes of a serving cluster, an unreadable one may have the last writes. Skipping it needs force.
-	isInUseUnreadable := slices.ContainsFunc(r.Sources, func(s DataSource) bool { return s.InUse && s.State == Unreadable })
 	switch {
 	case ok:
-	case !found, r.HasDataSource && isInUseUnreadable && c.HasMemberList && !r.Force && !r.LossBoundOf(newest).Complete:
-		d, ok = c.failRecovery("the data cannot be used: " + sourceProblems(r.Sources))
+	case !found, c.lacksNamedVolume(newest):
+		d, ok = c.failRecovery("the data cannot be used: " + r.sourceProblems())
 	case !suffices:
 		d, ok = c.failRecovery(fmt.Sprintf("the recovery could lose more writes than you confirmed: %s; to recover from %[2]s, "+
-			"use kubectl etcd recover --from %[2]s", sourceProblems(r.Sources), newest.Name))
+			"use kubectl etcd recover --from %[2]s", r.sourceProblems(), newest.Name))
 	}
 	return newest, d, ok
 }
 
+// lacksNamedVolume reports whether a volume that the user has named is unreadable, and may have the last writes. For a serving cluster,
+// skipping it needs force. A new cluster does not know how many voters there were, so it skips none.
+func (c Cluster) lacksNamedVolume(newest DataSource) bool {
+	r := c.Recovery
+	isNeeded := func(s DataSource) bool { return s.State == Unreadable && r.mayUse(s) && (s.InUse || r.IsInitial) }
+	mightLoseWrites := r.IsInitial || (r.HasDataSource && c.HasMemberList && !r.Force && !r.LossBoundOf(newest).Complete)
+	return mightLoseWrites && slices.ContainsFunc(r.Sources, isNeeded)
+}
+
 // awaitReading waits for a volume that may have newer data than the others. If the inspected sources already meet what the user confirmed
 // (suffices), it waits at most readingTimeout for a volume that maySkip accepts.
-func awaitReading(c Cluster, suffices bool) (Decision, bool) {
+func awaitReading(c Cluster, newest DataSource, suffices bool) (Decision, bool) {
 	for _, s := range c.Recovery.Sources {
 		isLate := s.ReadingFor >= readingTimeout
+		isKnownAsOlder := s.Original != "" && (s.Original == newest.Name || !s.isNewerThan(newest))
 		switch {
-		case !s.isPending(), c.isOnNodeOff(s), suffices && c.maySkip(s) && (isLate || s.InUse):
+		case !s.isPending(), c.isOnNodeOff(s), suffices && isKnownAsOlder, suffices && c.maySkip(s) && (isLate || s.InUse):
 			continue
 		case s.State == NotRead:
 			return readSource(s) // Kubernetes has refused this step; the caller reports why
@@ -261,6 +219,8 @@ func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 // skipAdvice returns advice for a message about a volume that stays unread, or an empty string.
 func (c Cluster) skipAdvice(s DataSource, suffices bool) (string, RecoveryObstacle) {
 	switch {
+	case c.Recovery.awaitsInitialData():
+		return "; " + c.Origin.otherVolumesAdvice(), ""
 	case suffices && (!c.IsResponding(s.Member) || c.isSpare(s.Member)):
 		return "; to skip it, use kubectl etcd recover --yes --force", ""
 	case !c.canAbortRecovery():
@@ -269,28 +229,37 @@ func (c Cluster) skipAdvice(s DataSource, suffices bool) (string, RecoveryObstac
 	return "", ""
 }
 
-// maySkip reports whether a recovery can do without s: its member has lost its data or may have none, it belongs to an unreachable spare,
-// or the user has set force.
+// maySkip reports whether a recovery can do without s: it must not be used, its member has lost its data or may have none, it belongs
+// to an unreachable spare, or the user has set force.
 func (c Cluster) maySkip(s DataSource) bool {
 	m, _ := c.withSpares().findMember(s.Member)
 	switch {
 	case s.Name == c.Recovery.ConfirmedLoss.Name:
 		return false
+	case !c.Recovery.mayUse(s):
+		return true
 	case c.isSpare(s.Member):
 		return !isResponding(m) || c.Recovery.Force
 	}
 	return !isResponding(m) && (m.DataLost() || s.MightBeEmpty || c.Recovery.Force)
 }
 
-func sourceProblems(all []DataSource) string {
+func (r Recovery) sourceProblems() string {
 	var problems []string
-	for _, s := range all {
+	needsChoice := false
+	for _, s := range r.Sources {
 		switch {
 		case s.State == Unreadable:
 			problems = append(problems, s.Name+": "+s.Why)
+		case !r.mayUse(s):
+			problems = append(problems, s.Name+": "+s.Explain())
+			needsChoice = true
 		case s.isSilent():
 			problems = append(problems, s.Name+" does not respond")
 		}
+	}
+	if needsChoice {
+		problems = append(problems, "to use such data, name only its volumes with --from volume/PVC")
 	}
 	if len(problems) == 0 {
 		return "the data source is gone, or on a node that is powered off"

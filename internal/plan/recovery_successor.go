@@ -13,6 +13,7 @@ import (
 type Successor struct {
 	State            SuccessorState
 	Name             string
+	Volume           string        // the name of its own PVC
 	Age              time.Duration // since it was named
 	SharedVolume     string        // PVC of a previous member, on which it gets a second data directory; empty if it has its own PVC
 	ShareableVolumes []string      // PVCs that it could share in this way and has not tried yet, the best first
@@ -197,6 +198,8 @@ func awaitSuccessorData(c Cluster, source DataSource) (Decision, bool) {
 		return takeStep(ConnectSuccessor{source.Name}, reasons.Recovering, "connecting "+n.Name+" to "+source.Name)
 	case n.State == SuccessorVerified, n.State == SuccessorFetching && source.InUse && !n.Speculative:
 		return noDecision()
+	case n.Lacks == LacksNodeCapacity && c.Recovery.IsInitial:
+		n.Problem += "; free capacity for one more Pod"
 	case n.Lacks == LacksNodeCapacity && c.Recovery.Phase == RecoveryChecking && !c.InMemory:
 		n.Problem += "; free capacity for one more Pod, or pause the members first with kubectl etcd recover --yes --force"
 	}

@@ -2,10 +2,13 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
 
 	"github.com/cockroachdb/datadriven"
 )
@@ -25,6 +28,7 @@ var recoveryWords = map[string]func(*Recovery){
 	"saved":              func(r *Recovery) { r.SafetySnapshot.Complete = true },
 	"saving-failed":      func(r *Recovery) { r.SafetySnapshot.Problem = "the bucket is full" },
 	"reuses-volumes":     func(r *Recovery) { r.Reuse.Recorded = true },
+	"initial-restore":    func(r *Recovery) { r.IsInitial, r.HasDataSource = true, true },
 	"speculative":        func(r *Recovery) { r.Successor.Speculative = true },
 	"successor-outdated": func(r *Recovery) { r.Successor.Outdated = true },
 }
@@ -113,7 +117,30 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadrive
 			r.Sources, r.Voters = append(r.Sources, s), c.Want
 		}
 	default:
-		return parseSuccessor(t, d, c, a)
+		return parseSuccessor(t, d, c, a) || parseCopies(t, d, r, a)
+	}
+	return true
+}
+
+// parseCopies parses the arguments about earlier sources, and about what successors have restored.
+func parseCopies(t *testing.T, d *datadriven.TestData, r *Recovery, a datadriven.CmdArg) bool {
+	t.Helper()
+	switch a.Key {
+	case "marks": // source/trust/group
+		for _, v := range a.Vals {
+			f := strings.Split(v, "/")
+			i := slices.IndexFunc(r.Sources, func(s DataSource) bool { return s.Name == f[0] })
+			r.Sources[i].Mark = copies.Mark{Trust: copies.Trust(f[1]), Group: f[2]}
+		}
+	case "left-copy": // a source, and the member that it was copied from
+		s := parseDataSource(t, d, a.Vals[0])
+		s.Member, s.Voter, s.Original, s.OriginalMember = "", false, "data-"+a.Vals[1], a.Vals[1]
+		s.MightBeEmpty = s.State == Unreadable
+		r.Prepared = append(r.Prepared, s)
+		r.Sources = append(r.Sources, s)
+		r.Leftovers = append(r.Leftovers, Leftover{LeftoverPVC, s.Name})
+	default:
+		return false
 	}
 	return true
 }
@@ -125,7 +152,7 @@ func parseSuccessor(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriv
 	case "successor":
 		state, source, _ := strings.Cut(a.Vals[0], "/")
 		*n = lookUp(t, d, successorStates, state)
-		n.Name, n.Source = "n", source
+		n.Name, n.Volume, n.Source = "n", "data-n", source
 	case "successor-age":
 		n.Age, _ = time.ParseDuration(a.Vals[0])
 	case "settings": // proven or spec, if the two differ
@@ -199,8 +226,8 @@ func TestDataIsCompleteIfTheLogsOverlapWithEveryQuorum(t *testing.T) {
 
 // After a recovery, the log of the new cluster begins again with low terms.
 func TestLogsOfDifferentClustersAreComparedByRevision(t *testing.T) {
-	before := DataSource{Name: "before", State: Read, ClusterID: "a", Term: 9, Index: 5000, Revision: 4000}
-	after := DataSource{Name: "after", State: Read, ClusterID: "b", Term: 2, Index: 20, Revision: 1_000_004_010}
+	before := DataSource{Name: "before", State: Read, Position: Position{ClusterID: "a", Term: 9, Index: 5000, Revision: 4000}}
+	after := DataSource{Name: "after", State: Read, Position: Position{ClusterID: "b", Term: 2, Index: 20, Revision: 1_000_004_010}}
 	for _, sources := range [][]DataSource{{before, after}, {after, before}} {
 		if newest, _ := (Recovery{Sources: sources}).NewestData(); newest.Name != "after" {
 			t.Errorf("the newest data is that from %s the recovery", newest.Name)

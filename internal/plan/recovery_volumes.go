@@ -18,7 +18,6 @@ type Reuse struct {
 	Volumes    []string // volumes that a recovery has set aside, the best first
 	Volumeless []string // members for which no free disk exists
 	ReusedBy   []string // members that run on a reused volume
-	BlockedBy  string   // the member whose Pod still mounts the source of its restore, which a member on another node reuses
 
 	Topologies map[string]Topology // node and zone of each volume; known only while a member is missing or moving
 }
@@ -28,7 +27,6 @@ type ReusableVolume struct {
 	Volume       string
 	SetAsideAt   time.Time
 	FailedBefore bool // the last member that reused it failed to start
-	Mounted      bool // the Pod of a member still mounts it as the source of its restore
 	OnMemberNode bool // a member has its volume on the same node
 	InMemberZone bool // a member has its volume in the same zone
 	OfLeader     bool // it has the last leader's data, which is retained longest and takes up space
@@ -47,10 +45,7 @@ func RankReusableVolumes(all []ReusableVolume) (volumes []string) {
 // drawback scores a volume; lower is better. Each criterion outweighs all later ones together.
 func (b ReusableVolume) drawback() (points int) {
 	if b.FailedBefore {
-		return 16
-	}
-	if b.Mounted {
-		points += 8
+		return 8
 	}
 	if b.OnMemberNode {
 		points += 4
@@ -99,6 +94,8 @@ type UnusedData struct {
 	Cleanup           CleanupState
 }
 
+func (u UnusedData) name() string { return u.Volume + "/" + u.Directory }
+
 // CleanupState is the state of the Pod that deletes unused data.
 type CleanupState int
 
@@ -116,8 +113,8 @@ func cleanUpAfterRecovery(c Cluster) (Decision, bool) {
 		return d, ok
 	}
 	for _, o := range c.Recovery.Leftovers {
-		if step := DeleteLeftover(o); !c.wasRefused(step) {
-			return takeStep(step, reasons.CleaningUp, fmt.Sprintf("deleting %s %s, which is left over from a recovery", o.Kind, o.Name))
+		if d, ok := disposeOf(c, o); ok && !c.wasRefused(d.Step) {
+			return d, ok
 		}
 	}
 	for _, u := range c.Recovery.UnusedDirectories {
@@ -128,12 +125,23 @@ func cleanUpAfterRecovery(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
+// disposeOf deletes a leftover. A volume that may be the newest copy is set aside instead.
+func disposeOf(c Cluster, o Leftover) (Decision, bool) {
+	switch refusal := mayTake(c, DeleteLeftover(o).effect(), 0); {
+	case refusal.Allowed():
+		return takeStep(DeleteLeftover(o), reasons.CleaningUp, fmt.Sprintf("deleting %s %s, which is left over from a recovery", o.Kind, o.Name))
+	case !slices.ContainsFunc(c.SetAside, func(a SetAsideVolume) bool { return a.Volume == o.Name }):
+		return takeStep(SetAside{o.Name}, reasons.SettingVolumeAside, "setting a PVC aside (retained, but unused): "+refusal.Why)
+	}
+	return noDecision()
+}
+
 // deleteUnusedData deletes unused data, which takes up space on a member's volume.
 func deleteUnusedData(c Cluster, u UnusedData) (Decision, bool) {
 	switch where := fmt.Sprintf("the unused data in %s/%s", u.Volume, u.Directory); {
 	case u.Cleanup == CleanupDone:
 		return takeStep(ForgetData{u.Volume, u.Directory}, reasons.CleaningUp, "recording that "+where+" is deleted")
-	case c.needsCleanup(u) && !u.LacksSELinuxLevel:
+	case c.needsCleanup(u) && !u.LacksSELinuxLevel && mayDelete(c, u.name()).Allowed():
 		return takeStep(SweepData{u.Volume, u.Directory}, reasons.CleaningUp, "deleting "+where)
 	}
 	return noDecision()
@@ -163,7 +171,7 @@ func (c Cluster) needsCleanup(u UnusedData) bool {
 func (c Cluster) DeferredCleanups() (all []string) {
 	for _, u := range c.Recovery.UnusedDirectories {
 		if c.needsCleanup(u) && u.LacksSELinuxLevel {
-			all = append(all, u.Volume+"/"+u.Directory)
+			all = append(all, u.name())
 		}
 	}
 	return all
@@ -179,8 +187,6 @@ func reuseVolumes(c Cluster) (Decision, bool) {
 		return isJoiner(m) && !m.Recorded && (getsNoVolume || isStranded)
 	})
 	switch {
-	case r.BlockedBy != "":
-		return releaseSource(c)
 	case !ok || len(c.reusableVolumes()) == 0 || c.Recovery.isActive():
 		return noDecision()
 	case !r.Recorded:
@@ -189,20 +195,6 @@ func reuseVolumes(c Cluster) (Decision, bool) {
 	}
 	return takeStep(MarkLeaving{m.Name, reasons.Recovered, slices.Contains(r.ReusedBy, m.Name)}, reasons.Growing,
 		fmt.Sprintf("removing %s, so that another member can reuse a volume from before the recovery%s", m.Name, memberProblems([]Member{m})))
-}
-
-// releaseSource restarts the first member of a restore without its source. Most disks attach to one node at a time, so the member that
-// reuses the source cannot start before. The usual rollout would wait for that member.
-func releaseSource(c Cluster) (Decision, bool) {
-	m, ok := c.findMember(c.Recovery.Reuse.BlockedBy)
-	if !ok || !needsRestart(m) || c.HealthyVoters() < c.Voters() || !MayInterrupt(c, m, Restart).Allowed() {
-		return noDecision()
-	}
-	byHand := c.Rollout.OnDelete && !m.OverridesOnDelete
-	d, ok := takeStep(UpdateMember{m.Name, byHand}, reasons.UpdatingMember,
-		m.Name+" needs a new Pod: it still mounts the volume that it was restored from, and a new member reuses that")
-	d.CausesOutage = !byHand && c.Voters() <= 2
-	return d, ok
 }
 
 // newMember returns the step that creates one more member. It reuses no volume during a recovery, which may need that volume as a source.

@@ -117,14 +117,18 @@ func invariantsPage() string {
 	b.WriteString(generated)
 	b.WriteString(`# Invariants
 
-The operator changes or interrupts a member only if all invariants of the change hold. Otherwise the message names the first one that does
-not, with the numbers. A member whose state is unknown counts as unhealthy.
+The operator changes or interrupts a member, and deletes or copies data, only if all invariants of the change hold. Otherwise the message
+names the first one that does not, with the numbers. A member whose state is unknown counts as unhealthy.
 `)
 	for _, title := range slices.Sorted(maps.Keys(invariantLists)) {
 		fmt.Fprintf(&b, "\n## %s\n\n| Invariant | Meaning |\n|---|---|\n", title)
 		for _, inv := range invariantLists[title] {
 			fmt.Fprintf(&b, "| `%s` | %s |\n", inv.Name, inv.Doc)
 		}
+	}
+	b.WriteString("\n## To delete or copy data\n\n| Invariant | Meaning |\n|---|---|\n")
+	for _, inv := range []dataInvariant{newestCopyStays, notWrong} {
+		fmt.Fprintf(&b, "| `%s` | %s |\n", inv.name, inv.doc)
 	}
 	return b.String() + interruptionsSection()
 }
@@ -137,12 +141,12 @@ func interruptionsSection() string {
 A member does not respond while it restarts or is defragmented, and it delays writes while its data is compared. A restart needs no quorum
 if the member is down anyway, or if members reject each other's certificates.
 
-| Invariant | Meaning | Restart | Defragmentation of a full database | EtcdDefrag | kubectl etcd defrag | Comparison |
-|---|---|---|---|---|---|---|
+| Invariant | Meaning | Restart | Defragmentation of a full database | EtcdDefrag | kubectl etcd defrag | Comparison | Stop of an orphaned member |
+|---|---|---|---|---|---|---|---|
 `)
 	for _, inv := range interruptionInvariants {
 		fmt.Fprintf(&b, "| `%s` | %s |", inv.Name, inv.Doc)
-		for by := Restart; by <= Comparison; by <<= 1 {
+		for _, by := range []Interruption{Restart, FullDefrag, RequestedDefrag, ManualDefrag, Comparison, HandOver} {
 			b.WriteString(map[bool]string{true: " yes |", false: " |"}[inv.before&by != 0])
 		}
 		b.WriteString("\n")

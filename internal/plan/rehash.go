@@ -20,9 +20,6 @@ type CompactTwice struct{ Revision int64 }
 // LeadForHash transfers leadership to the member without the hash.
 type LeadForHash struct{ From, To Ref }
 
-func (CompactTwice) step() {}
-func (LeadForHash) step()  {}
-
 // IsWorthTracking reports whether a database is so large or so full that decisions need compaction.Findings.
 func IsWorthTracking(inUse, quota int64) bool {
 	return inUse > maxQuickReadBytes || (quota > 0 && inUse >= quota/100*markShare)

@@ -57,6 +57,8 @@ func TestNoRemedyIsUnsafe(t *testing.T) {
 	taken := map[string]bool{}
 	eachSickCluster(t, func(c Cluster, scenario string) {
 		for _, c.ManualReplacement = range []bool{false, true} {
+			c := c
+			c.Members = withStuckJudged(c)
 			d := Next(c)
 			taken[StepName(d.Step)] = true
 			if why := remedyViolation(c, d.Step); why != "" {

@@ -18,10 +18,6 @@ type (
 	FinishResize struct{ Name string }
 )
 
-func (BeginResize) step()  {}
-func (ResizePod) step()    {}
-func (FinishResize) step() {}
-
 // ResizeMethod says how members may get new CPU and memory.
 type ResizeMethod string
 

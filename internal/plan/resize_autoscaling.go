@@ -21,9 +21,6 @@ type (
 	WithdrawRecommendation struct{ Why string }
 )
 
-func (TakeRecommendation) step()     {}
-func (WithdrawRecommendation) step() {}
-
 // Amounts are CPU in millicores and memory in bytes. 0 means none.
 type Amounts [2]int64
 

@@ -21,9 +21,6 @@ type (
 	UnmarkMemory struct{ Name string }
 )
 
-func (AddMemory) step()    {}
-func (UnmarkMemory) step() {}
-
 // ExtraMemory compares a member's memory with the desired memory from the spec and the autoscaler, even if a rollout is deferred.
 type ExtraMemory struct {
 	Offered             bool // the desired memory is higher than the member's

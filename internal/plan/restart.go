@@ -26,11 +26,6 @@ type (
 	EndRestart struct{}
 )
 
-func (BeginRestart) step()    {}
-func (RequestRestart) step()  {}
-func (WithdrawRestart) step() {}
-func (EndRestart) step()      {}
-
 const (
 	// RestartWindow is how long after BeginRestart the launcher may still act. A later restart would be based on a stale view of the cluster.
 	RestartWindow = 30 * time.Second

@@ -17,8 +17,6 @@ import (
 // SwitchSettings records which settings the successor of a recovery gets, and discards the current successor.
 type SwitchSettings struct{ ToProven bool }
 
-func (SwitchSettings) step() {}
-
 // IsTargetTested reports whether a healthy voter runs with the target template, or the target is the recorded template.
 func IsTargetTested(c Cluster) bool {
 	return !c.Rollout.IsUntested || c.count(func(m Member) bool { return isHealthyVoter(m) && m.HasNewTemplate && !hasUntriedSettings(m) }) > 0

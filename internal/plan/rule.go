@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // rule is a row of the table in rules.go. Next enforces what the row declares, whatever decide returns.
@@ -83,7 +82,7 @@ func (r *rule) mattersDespite(blocked work) bool {
 	return affected&^blocked != 0
 }
 
-// enforce returns d, or a wait if d has no concurrency slot or must not interrupt its member. It also returns the work that a wait blocks.
+// enforce returns d, or a wait if d has no concurrency slot or the gate refuses its step. It also returns the work that a wait blocks.
 // It returns the zero Decision if a later rule reports the wait.
 func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
 	d.Rule = r.name
@@ -93,9 +92,9 @@ func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
 			return awaitSlot(d, why)
 		}
 	}
-	if refusal := mayTake(c, d.Step, r.interrupts); !refusal.Allowed() {
-		d, _ = waitForInvariant(reasons.RestartRefused, fmt.Sprintf("%s; this step is blocked: %s", d.Message, refusal), refusal,
-			progress.RetryDelay)
+	if refusal := mayTake(c, d.Step.effect(), r.interrupts); !refusal.Allowed() {
+		message := fmt.Sprintf("%s; this step is blocked: %s", d.Message, refusal)
+		d, _ = waitForInvariant(refusalReasons[d.Step.effect().kind], message, refusal, progress.RetryDelay)
 		d.Rule = r.name
 	}
 	return d, r.blocks

@@ -32,15 +32,15 @@ var formingRules = []rule{
 	{name: "take-over", decide: adoptLegacyCluster, does: repairs, blocks: allWork,
 		doc: "Legacy adoption: a cluster of operator 0.5 gets the records and labels of this version. Its Pods keep running, " +
 			"and no other step is taken until that is complete."},
-	{name: "recover", decide: recoverCluster, does: repairs, blocks: allWork, interrupts: Stop, mayFail: true,
+	{name: "recover", decide: recoverCluster, does: repairs, blocks: allWork, interrupts: Stop | HandOver, mayFail: true,
 		doc: "Once confirmed in spec.recovery, a new member restores the data. Then all members stop, and the new one bootstraps the " +
 			"cluster. Until then, a failure, a timeout or a canceled request keeps the previous members."},
 	{name: "names-taken", decide: reportNamesTaken, blocks: allWork, join: alsoInJoin,
 		doc: "No cluster is formed while a name that it needs belongs to an object outside the cluster."},
 	{name: "copies", decide: deleteCopies, does: repairs, mayFail: true, join: alsoInJoin,
 		doc: "Pods and EtcdMembers that were created from a backup or an export are deleted: nothing runs with them, and they have no data."},
-	{name: "retained-volumes", decide: readRetainedVolumes, does: repairs, blocks: allWork,
-		doc: "A cluster that starts from retained volumes reads all of them. Then it stops orphaned members, and reads their volumes again."},
+	{name: "retained-volumes", decide: beginRestoreOfVolumes, does: repairs, blocks: allWork,
+		doc: "A cluster that starts from volumes begins a recovery from them. Orphaned members serve until its first member is proven."},
 	{name: "namesake", decide: awaitPreviousCluster, blocks: allWork, join: alsoInJoin,
 		doc: "Previous cluster with the same name: no cluster is formed while its objects still exist."},
 	{name: "first-data", decide: awaitInitialDataChoice, blocks: allWork,
@@ -181,9 +181,8 @@ var repairRules = []rule{
 		doc: "If databases were full and keys have been deleted since, their space is freed in one member at a time, the leader last."},
 	{name: "shrink", decide: shrinkCluster, does: repairs, blocks: memberWork, join: alsoInJoin,
 		doc: "If there are more members than desired, the least needed one is marked as leaving."},
-	{name: "reuse-volumes", decide: reuseVolumes, does: repairs, interrupts: Restart,
-		doc: "If new members get no volumes after a recovery or a restore, they reuse those of the previous members. " +
-			"A member that still mounts such a volume on another node restarts."},
+	{name: "reuse-volumes", decide: reuseVolumes, does: repairs,
+		doc: "If new members get no volumes after a recovery or a restore, they reuse those of the previous members."},
 	{name: "make-room", decide: makeRoom, does: repairs, blocks: memberWork,
 		doc: "If a quota refuses the volume of a new member, an empty volume that was set aside is deleted. Before that, all voters must be " +
 			"healthy, and a comparison must have shown that their data is equal."},

@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
@@ -70,7 +73,31 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 			c.parseVersion(f)
 		}
 	}
+	c.markMembers()
 	return c
+}
+
+// markMembers judges the members' data as package observe does.
+func (c *Cluster) markMembers() {
+	e := consistency.Evidence{}
+	for _, names := range c.Consistency.Groups {
+		var group []uint64
+		for _, m := range c.membersThat(func(m Member) bool { return slices.Contains(names, m.Name) }) {
+			group = append(group, m.ID)
+		}
+		e.Last.Groups = append(e.Last.Groups, group)
+	}
+	for _, m := range c.Members {
+		if hasDiverged(m) {
+			e.Last.Diverged = append(e.Last.Diverged, m.ID)
+		}
+		e.Holders = append(e.Holders, consistency.Holder{
+			Name: m.Name, ID: m.ID, Voter: isVoter(m), Recorded: m.Data, GivenUp: slices.Contains(c.Consistency.GivenUp, m.Name),
+		})
+	}
+	for i, m := range c.Members {
+		c.Members[i].Data = e.Judge()[m.Name]
+	}
 }
 
 func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) {
@@ -305,6 +332,7 @@ var words = map[string]func(*Member){
 		m.Health, m.Ready = Serves, true
 		m.UpFor = time.Minute
 	},
+	"copy-of-wrong":         func(m *Member) { m.Data.Trust = copies.CopyOfWrong },
 	"voter":                 func(m *Member) { m.Role, m.Admitted, m.Recorded, m.RecordedVoter = Voter, true, true, true },
 	"learner":               func(m *Member) { m.Role = Learner },
 	"unlisted":              func(m *Member) { m.Role, m.ID = Unlisted, 0 },

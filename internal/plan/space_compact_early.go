@@ -40,8 +40,6 @@ const (
 // CompactEarly compacts up to a revision while etcd still accepts writes.
 type CompactEarly struct{ Revision int64 }
 
-func (CompactEarly) step() {}
-
 // IsOptionalCompaction reports whether a step compacts a database that accepts writes. The cluster stays ready, even if it fails.
 func IsOptionalCompaction(step Step) bool {
 	switch step.(type) {

@@ -187,7 +187,7 @@ func HasNeverRun(m Member) bool { return !m.Recorded && m.Topology.Node == "" &&
 func enlistSpare(c Cluster) (Decision, bool) {
 	m, ok := c.Spare.Current()
 	isMissing := c.count(isStaying)-c.count(isReplacementPending) < c.Want
-	isOfUse := ok && m.Recorded && isWellPlaced(c, m)
+	isOfUse := ok && m.Recorded && !m.Data.IsWrong() && isWellPlaced(c, m)
 	if !isMissing || !isOfUse || triesNewSettings(c) || !MayAdd(c, Member{}).Allowed() {
 		return noDecision()
 	}

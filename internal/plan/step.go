@@ -19,7 +19,7 @@ type Ref struct {
 // Step is one change in Kubernetes or etcd. A reconcile takes at most one. Steps are comparable.
 //
 //sumtype:decl
-type Step interface{ step() }
+type Step interface{ effect() Effect }
 
 type (
 	// Nothing changes nothing.
@@ -223,91 +223,6 @@ type (
 	// FormAgain re-bootstraps the cluster: one status write clears the cluster ID, and sets a new cluster token and initial member.
 	FormAgain struct{}
 )
-
-func (Nothing) step()               {}
-func (Apply) step()                 {}
-func (NameInitialMembers) step()    {}
-func (CreateInitialMember) step()   {}
-func (RecordCluster) step()         {}
-func (RecordMember) step()          {}
-func (CreateSpare) step()           {}
-func (EnlistSpare) step()           {}
-func (CreateMember) step()          {}
-func (AddLearner) step()            {}
-func (GrantEmptyStart) step()       {}
-func (AdmitMember) step()           {}
-func (Nudge) step()                 {}
-func (Promote) step()               {}
-func (MoveLeader) step()            {}
-func (RelieveLeader) step()         {}
-func (WithholdClients) step()       {}
-func (ReturnClients) step()         {}
-func (KeepPod) step()               {}
-func (FreeClients) step()           {}
-func (UpdatePeerURL) step()         {}
-func (RecordReplacement) step()     {}
-func (GiveUpMove) step()            {}
-func (MarkLeaving) step()           {}
-func (Remove) step()                {}
-func (ConfirmRemoval) step()        {}
-func (DeleteMember) step()          {}
-func (RemoveUnknownMember) step()   {}
-func (AdoptVolume) step()           {}
-func (RestoreRecord) step()         {}
-func (SetAside) step()              {}
-func (DropVolume) step()            {}
-func (DeleteCopy) step()            {}
-func (StopPreviousMember) step()    {}
-func (DisarmAlarm) step()           {}
-func (Defragment) step()            {}
-func (DefragmentOnRequest) step()   {}
-func (RecordDefragmentation) step() {}
-func (ScheduleCompaction) step()    {}
-func (Compact) step()               {}
-func (RenewStandby) step()          {}
-func (RecordStandbyMember) step()   {}
-func (RecordPromotion) step()       {}
-func (UpdateMember) step()          {}
-func (UpdateLiveFields) step()      {}
-func (RecordTemplate) step()        {}
-func (RecordFailure) step()         {}
-func (ForgetFailure) step()         {}
-func (CheckRefusal) step()          {}
-func (StartStartupCheck) step()     {}
-func (RecordStartupCheck) step()    {}
-func (EndStartupCheck) step()       {}
-func (ExpandVolumeOf) step()        {}
-func (SetVolumeRetention) step()    {}
-func (InheritVolume) step()         {}
-func (TakeSnapshotNow) step()       {}
-func (RecordDowngrade) step()       {}
-func (EnableDowngrade) step()       {}
-func (CancelDowngrade) step()       {}
-func (RecordTakeOver) step()        {}
-func (ShareVolume) step()           {}
-func (ConvertMember) step()         {}
-func (ReleaseMember) step()         {}
-func (PauseMember) step()           {}
-func (ResumeMember) step()          {}
-func (BeginRecovery) step()         {}
-func (RecordRecovery) step()        {}
-func (ReadData) step()              {}
-func (SendData) step()              {}
-func (DeleteLeftover) step()        {}
-func (NameSuccessor) step()         {}
-func (CreateSuccessorVolume) step() {}
-func (CreateSuccessorPod) step()    {}
-func (RecordSuccessor) step()       {}
-func (ConnectSuccessor) step()      {}
-func (SavePresentData) step()       {}
-func (BeginStop) step()             {}
-func (RecordReuse) step()           {}
-func (CreateHeir) step()            {}
-func (SweepData) step()             {}
-func (ForgetData) step()            {}
-func (ChooseData) step()            {}
-func (RetireMember) step()          {}
-func (FormAgain) step()             {}
 
 // releasedStepNames are the names of steps that differ from their Go types. The first release used them in metrics and in
 // "kubectl etcd explain", so they cannot change.

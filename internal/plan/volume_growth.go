@@ -34,8 +34,6 @@ type GrowVolumeOf struct {
 	Requested, Reached int64
 }
 
-func (GrowVolumeOf) step() {}
-
 // mayRestartForGrowth reports whether members restart to use automatically expanded volumes. With fewer than three voters, that would cause
 // an outage.
 func mayRestartForGrowth(c Cluster) bool { return min(c.Want, c.count(isVoter)) >= 3 }

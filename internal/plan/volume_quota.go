@@ -2,7 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -43,19 +42,11 @@ func (c Cluster) quotaAdvice(m Member) string {
 		c.SetAside[0].Volume)
 }
 
-// retainedQuotaAdvice names the retained PVCs of a previous cluster if a quota refuses the volume of a member. During a restore from them,
-// all have been read, so only the one with the newest data is still needed.
+// retainedQuotaAdvice names the retained PVCs of a previous cluster if a quota refuses the volume of a member.
 func (c Cluster) retainedQuotaAdvice() string {
 	o := c.Origin
 	if len(o.RetainedVolumes) == 0 || c.count(func(m Member) bool { return m.LacksVolumeQuota }) == 0 {
 		return ""
 	}
-	const cause = "; the quota also counts the retained PVCs of a previous cluster: "
-	older := slices.DeleteFunc(slices.Clone(o.ChosenVolumes), func(name string) bool { return name == o.CopiedVolume })
-	if len(older) == 0 {
-		return cause + "raise it, or see kubectl etcd -n " + o.Namespace + " doctor " + o.Name
-	}
-	return fmt.Sprintf("%[1]s%[2]s has the newest data; raise the quota by one PVC, or run: "+
-		"kubectl -n %[3]s annotate --overwrite pvc %[4]s etcd-operator.cozystack.io/allow-deletion=true && kubectl -n %[3]s delete pvc %[4]s",
-		cause, o.CopiedVolume, o.Namespace, older[0])
+	return "; the quota also counts the retained PVCs of a previous cluster: raise it, or see kubectl etcd -n " + o.Namespace + " doctor " + o.Name
 }

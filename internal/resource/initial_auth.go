@@ -12,9 +12,11 @@ import (
 // AuthContainer is the init container that creates an initial member's database with authentication already enabled.
 const AuthContainer = "enable-auth"
 
-// IsFirstBootstrap reports whether a new cluster is bootstrapping: its initial members are recorded, but it has no cluster ID yet.
+// IsFirstBootstrap reports whether a new cluster is bootstrapping: its initial members are recorded, or it restores from volumes, but it
+// has no cluster ID yet.
 func IsFirstBootstrap(c *v1alpha2.EtcdCluster) bool {
-	return c.Status.ClusterID == "" && len(c.Status.InitialMembers) > 0 && !IsRebootstrapping(c)
+	hasBegun := IsInitialRestore(c) || (len(c.Status.InitialMembers) > 0 && !IsRebootstrapping(c))
+	return c.Status.ClusterID == "" && hasBegun
 }
 
 // RootLoginOf returns how root authenticates according to the spec. It is empty if the spec does not enable authentication.

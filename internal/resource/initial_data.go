@@ -19,7 +19,9 @@ import (
 
 // HasBootstrapStarted reports whether the cluster's initial data can no longer be changed.
 func HasBootstrapStarted(c *v1alpha2.EtcdCluster) bool {
-	return len(c.Status.InitialMembers) > 0 || c.Status.ClusterID != "" || c.Status.Recovery != nil
+	r := c.Status.Recovery
+	isRecovered := r != nil && r.Phase != v1alpha2.RecoveryFailed && !AwaitsInitialRestore(c)
+	return len(c.Status.InitialMembers) > 0 || c.Status.ClusterID != "" || isRecovered
 }
 
 // InitialDataOf returns the user's override of spec.bootstrap, or nil. Once the bootstrap has started, only the status counts, because a

@@ -37,6 +37,9 @@ func MarkPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	setAdded(pvc, m.Spec.AdditionalMetadata)
 	SetLabels(PVC(m), pvc)
 	preventPruning(pvc)
+	if DataRecordOf(pvc).IsRestored() { // the member changes that data from now on
+		SetDataRecord(pvc, DataRecord{})
+	}
 	for key, value := range map[string]string{
 		v1alpha2.AnnotationDataDirectory: m.Spec.DataDirectory, v1alpha2.AnnotationHeadlessService: m.Spec.HeadlessService,
 		v1alpha2.AnnotationClaimName: m.Spec.ClaimName, v1alpha2.AnnotationSubdirectory: m.Spec.Subdirectory,

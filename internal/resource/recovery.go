@@ -30,6 +30,8 @@ const (
 	QuorumToken TokenKind = "quorum"
 	// RestoreToken requests an in-place restore, and is also valid for a healthy cluster.
 	RestoreToken TokenKind = "restore"
+	// InitialToken is only in the status. It marks the recovery with which a new cluster starts from volumes.
+	InitialToken TokenKind = "restore-initial"
 )
 
 // RecoveryToken returns a token for the cluster with this UID.
@@ -39,7 +41,7 @@ func RecoveryToken(kind TokenKind, uid types.UID, number int64) string {
 
 // ParseRecoveryToken returns the kind and the number of a token. ok is false if the token is for another cluster.
 func ParseRecoveryToken(token string, uid types.UID) (kind TokenKind, number int64, ok bool) {
-	for _, kind := range []TokenKind{QuorumToken, RestoreToken} {
+	for _, kind := range []TokenKind{QuorumToken, RestoreToken, InitialToken} {
 		if text, is := strings.CutPrefix(token, string(kind)+"-"+string(uid)+"-"); is {
 			number, err := strconv.ParseInt(text, 10, 64)
 			return kind, number, err == nil
@@ -67,6 +69,17 @@ func ActiveRecovery(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryStatus {
 		return nil
 	}
 	return r
+}
+
+// IsInitialRestore reports whether the active recovery gives a new cluster its first data.
+func IsInitialRestore(c *v1alpha2.EtcdCluster) bool {
+	r := ActiveRecovery(c)
+	return r != nil && strings.HasPrefix(r.Request.Token, string(InitialToken))
+}
+
+// AwaitsInitialRestore reports whether that recovery has not reached its point of no return, so that a user may choose other data.
+func AwaitsInitialRestore(c *v1alpha2.EtcdCluster) bool {
+	return IsInitialRestore(c) && !IsIrreversible(c.Status.Recovery)
 }
 
 // PreparationOf returns status.quorumLoss.preparation, or the zero value.
@@ -188,7 +201,8 @@ func IsAncestor(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 // SnapshotData describes a snapshot as a recovery source. WrittenAt is the creation time of the EtcdSnapshot, because the snapshot has
 // every write that was acknowledged before then. WrittenAt stays unset for a snapshot of another cluster ID.
 func SnapshotData(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.RecoveryData {
-	data := v1alpha2.RecoveryData{Name: s.Name, Kind: v1alpha2.DataInSnapshot}
+	record := DataRecordOf(s)
+	data := v1alpha2.RecoveryData{Name: s.Name, Kind: v1alpha2.DataInSnapshot, Trust: record.Trust, Group: record.Group}
 	if a := s.Status.Artifact; a != nil {
 		data.ClusterID = a.ClusterID
 		data.Revision = a.Revision

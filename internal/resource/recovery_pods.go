@@ -41,8 +41,9 @@ func IsRecoveryPod(pod *corev1.Pod) bool {
 func InspectionPodName(c *v1alpha2.EtcdCluster, source string, inUse bool) string {
 	if r := ActiveRecovery(c); r != nil {
 		source = fmt.Sprintln(source, r.Request.Token, inUse)
-	} else if c.Status.ClusterID == "" { // a retained volume: the Pod also checks the version, which a user may correct
-		source = fmt.Sprintln(source, c.UID, c.Spec.Version, inUse)
+	}
+	if IsInitialRestore(c) { // the Pod also checks the version, which a user may correct
+		source += c.Spec.Version
 	}
 	return PreviewPodName(c, source)
 }

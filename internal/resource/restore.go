@@ -46,6 +46,14 @@ func RestoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	return BootstrapOf(c)
 }
 
+// ChosenVolumes returns the PVCs that a cluster bootstraps from, if any.
+func ChosenVolumes(c *v1alpha2.EtcdCluster) []string {
+	if from := RestoreOf(c); from != nil && from.Volumes != nil {
+		return *from.Volumes
+	}
+	return nil
+}
+
 // BootstrapOf returns spec.bootstrap.restore, or nil.
 func BootstrapOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	if c.Spec.Bootstrap == nil {
@@ -235,6 +243,7 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 		Snapshot: from.Snapshot, Location: from.Source, Upload: from.Upload, Exact: true, InitialAuth: m.Spec.InitialAuth,
 		EtcdVersion: m.Spec.Version, File: fetchedPath(m), DataDir: dataDir(m), MemberData: from.MemberData, Access: from.Access,
 		MaxBytes: task.MaxBytesFor(Quota(m.Spec.Options, UsableSize(m))), InstallTo: restoreAgentPath,
+		Quota: Quota(m.Spec.Options, UsableSize(m)),
 	}
 	if from.MemberData && fetchesToVolume(m) {
 		t.SnapDir = fetchedDir
@@ -247,8 +256,8 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 			Target: *from.Until, RevisionBump: from.RevisionBump, MinRevisionFromClock: from.MinRevision > 0, Standby: from.Standby,
 		}
 		t.Until.AllowEmptyArchive = from.OrEmpty
+		t.Until.Avoid = from.Avoid
 		t.Until.NoClientTLS = from.Standby && (m.Spec.TLS == nil || m.Spec.TLS.ClientServerSecretRef == nil)
-		t.Quota = Quota(m.Spec.Options, UsableSize(m))
 	}
 	return t
 }

@@ -144,6 +144,8 @@ func firstCreation(pvcs []*corev1.PersistentVolumeClaim) time.Time {
 // staleness ranks the PVCs of one cluster. Those with the lowest rank have its newest data.
 func staleness(pvc *corev1.PersistentVolumeClaim) int {
 	switch {
+	case DataRecordOf(pvc).Restored.Opened:
+		return 1
 	case pvc.Annotations[v1alpha2.AnnotationMemberID] == "": // a spare's, or its member has never served
 		return 3
 	case !IsSetAside(pvc):

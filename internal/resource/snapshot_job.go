@@ -69,6 +69,8 @@ type AgentSource struct {
 	PasswordKey string
 	// DatabaseBytes is the size of the database, 0 if it is unknown.
 	DatabaseBytes int64
+	// InDispute means that no member has data that can be trusted. A snapshot of it is no base for the archive.
+	InDispute bool
 }
 
 // PasswordKeys returns the keys of root's passwords in the Secret with the operator's credentials, the most likely one

@@ -3,6 +3,7 @@ package resource
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"path"
 	"slices"
 
@@ -54,6 +55,7 @@ type SuccessorIntent struct {
 	Bytes     int64       // size of the database; 0 if it is unknown
 	CopyBytes int64       // size of all that is fetched to the node
 	Revision  int64       // the source has at least this revision
+	IsChosen  bool        // a user has chosen this data, whatever speaks against it
 	Survivor  AgentSource // the running member that has the data, if that is the source
 }
 
@@ -118,6 +120,9 @@ func SuccessorMember(c *v1alpha2.EtcdCluster, shared *corev1.PersistentVolumeCla
 	m.Spec.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: m.Spec.PeerURL})
 	m.Spec.ClusterToken = fmt.Sprintf("%s-%d", ClusterToken(c.Namespace, c.Name, c.UID), ordinal)
 	m.Spec.SignedTokens = memberTokens(successorTarget(c), m.Spec.ClusterToken)
+	if IsInitialRestore(c) {
+		m.Spec.InitialAuth = RootLoginOf(c)
+	}
 	return m
 }
 
@@ -129,9 +134,10 @@ func successorTarget(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 }
 
 // SuccessorPVC returns the PVC of a successor that has its own volume.
-func SuccessorPVC(c *v1alpha2.EtcdCluster) *corev1.PersistentVolumeClaim {
+func SuccessorPVC(c *v1alpha2.EtcdCluster, record DataRecord) *corev1.PersistentVolumeClaim {
 	pvc := PVC(SuccessorMember(c, nil))
 	pvc.Labels = clusterHelperMeta(c, pvc.Name, componentSuccessor).Labels
+	SetDataRecord(pvc, record)
 	return pvc
 }
 
@@ -160,6 +166,7 @@ func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) 
 	etcd.VolumeMounts = append(etcd.VolumeMounts, mount)
 	pod.Spec.Volumes = append(pod.Spec.Volumes, recoveryVolume())
 	etcd.Args = append([]string{"--release=" + path.Join(mount.MountPath, releaseFile)}, etcd.Args...)
+	etcd.StartupProbe.FailureThreshold = math.MaxInt32 // the wait for the release may last days, and must not use up the time to start
 
 	// The first container is the fetch container with the task Reach, which only waits for the data source.
 	reach := *fetch.DeepCopy()
@@ -198,8 +205,8 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 		t.Until.AtLeast = in.Revision
 		t.Until.CurrentTimeline = c.Status.ClusterID
 	}
-	t.Quota = Quota(m.Spec.Options, UsableSize(m))
 	t.RemovedUsers = RemovedUsers(c)
+	t.AcceptsCorrupt = in.IsChosen
 	if t.Access == "" && !t.MemberData && RootLoginOf(c) != "" && StageOf(c, ClientPlane) == v1alpha2.TLSMutual {
 		t.InitialAuth = v1alpha2.RootWithCertificate // the operator knows no password of root, and needs none
 	}
@@ -264,6 +271,11 @@ func ignoreMembers(c *v1alpha2.EtcdCluster, a *corev1.Affinity) *corev1.Affinity
 		t.LabelSelector.MatchExpressions = append(t.LabelSelector.MatchExpressions, metav1.LabelSelectorRequirement{
 			Key: v1alpha2.LabelClusterUID, Operator: metav1.LabelSelectorOpNotIn, Values: []string{string(c.UID)},
 		})
+		if IsInitialRestore(c) { // orphaned members have another UID
+			t.LabelSelector.MatchExpressions = append(t.LabelSelector.MatchExpressions, metav1.LabelSelectorRequirement{
+				Key: v1alpha2.LabelCluster, Operator: metav1.LabelSelectorOpNotIn, Values: []string{c.Name},
+			})
+		}
 	}
 	return a
 }

@@ -21,9 +21,10 @@ import (
 type UnusedData struct {
 	Directory string `json:"directory"` // relative to the root of the volume
 	// SetAsideAt is when its member left. It is zero for the data of a new member that has never served.
-	SetAsideAt   time.Time `json:"setAsideAt,omitzero"`
-	ClusterToken string    `json:"clusterToken,omitempty"`
-	MemberID     string    `json:"memberID,omitempty"` // empty if its member has never responded
+	SetAsideAt   time.Time  `json:"setAsideAt,omitzero"`
+	ClusterToken string     `json:"clusterToken,omitempty"`
+	MemberID     string     `json:"memberID,omitempty"` // empty if its member has never responded
+	Record       DataRecord `json:"record,omitzero"`
 }
 
 // UnusedDataOf returns the unused data directories on a volume, the oldest first. The list never has the directory of the volume's member,
@@ -41,6 +42,16 @@ func SetUnusedData(pvc *corev1.PersistentVolumeClaim, all []UnusedData) {
 	if len(all) > 0 {
 		metav1.SetMetaDataAnnotation(&pvc.ObjectMeta, v1alpha2.AnnotationUnusedData, encodeJSON(all))
 	}
+}
+
+// DataRecordIn returns the record of a data directory on a volume.
+func DataRecordIn(pvc metav1.Object, directory string) DataRecord {
+	for _, d := range UnusedDataOf(pvc) {
+		if d.Directory == directory {
+			return d.Record
+		}
+	}
+	return DataRecordOf(pvc)
 }
 
 // HasPreviousData reports whether a volume has an earlier member's data in addition to the current member's.
@@ -72,7 +83,7 @@ func ReassignPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	delete(pvc.Labels, v1alpha2.LabelSetAside)
 	for _, key := range []string{
 		v1alpha2.AnnotationSetAsideAt, v1alpha2.AnnotationClusterToken, v1alpha2.AnnotationEmpty, v1alpha2.AnnotationMemberID,
-		v1alpha2.AnnotationDataDirectory, v1alpha2.AnnotationHeadlessService, v1alpha2.AnnotationPeerScheme,
+		v1alpha2.AnnotationDataDirectory, v1alpha2.AnnotationHeadlessService, v1alpha2.AnnotationPeerScheme, v1alpha2.AnnotationData,
 	} {
 		delete(pvc.Annotations, key)
 	}
@@ -92,6 +103,7 @@ func setAsideData(pvc *corev1.PersistentVolumeClaim) UnusedData {
 		SetAsideAt:   SetAsideAt(pvc),
 		ClusterToken: pvc.Annotations[v1alpha2.AnnotationClusterToken],
 		MemberID:     pvc.Annotations[v1alpha2.AnnotationMemberID],
+		Record:       DataRecordOf(pvc),
 	}
 }
 
@@ -117,7 +129,7 @@ func PreviousData(pvcs []corev1.PersistentVolumeClaim) (names []string, setAside
 			all = append(all, namedData{pvc.Name + "/" + d.Directory, d})
 		}
 	}
-	all = slices.DeleteFunc(all, func(d namedData) bool { return d.MemberID == "" })
+	all = slices.DeleteFunc(all, func(d namedData) bool { return d.MemberID == "" && !d.Record.Restored.Opened })
 	slices.SortFunc(all, func(a, b namedData) int { return b.SetAsideAt.Compare(a.SetAsideAt) })
 	for _, d := range all {
 		if d.ClusterToken == all[0].ClusterToken && len(names) < maxVolumes {

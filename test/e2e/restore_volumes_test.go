@@ -66,7 +66,7 @@ func TestOrphanedMembersLoseNoWriteInARestore(t *testing.T) {
 	c.awaitAcks(load, 20)
 
 	t.Log(c.runPlugin("restore", c.name, "--from", "volumes", "--apply"))
-	c.awaitNotReady("Rehearsing", "its Pod is unschedulable")
+	c.awaitNotReady("", "node affinity/selector")
 	c.awaitAcks(load, 20)
 	out, err := testbed.Kubectl(t, "-n", c.namespace, "patch", "etcdcluster", c.name, "--type=merge", "-p", `{"spec":{"nodeSelector":null}}`)
 	c.Expect(err).NotTo(gomega.HaveOccurred(), out)

@@ -14,8 +14,8 @@ import (
 // defaultHistories is how many histories run without further settings. They include the seeds that draw each pair of features.
 const defaultHistories = 17
 
-// TestRandomHistories draws a cluster from the table of features for each seed, and lets it live twice: through a storm of events that
-// overlap, and through trials, in which each fault is measured. properties_test.go has what must hold.
+// TestRandomHistories draws a cluster from the table of features for each seed, and lets it live three times: through a storm of events
+// that overlap, through trials, in which each fault is measured, and through a recovery. properties_test.go has what must hold.
 func TestRandomHistories(t *testing.T) {
 	usual := max(defaultHistories, features.CoveringSeeds())
 	count, first := seedRange(t, usual, 2000)
@@ -31,7 +31,7 @@ func TestRandomHistories(t *testing.T) {
 		rules.report(t, false)
 		return
 	}
-	t.Cleanup(func() { rules.report(t, first == 1 && count >= usual && rules.lives == 2*count && !t.Failed()) })
+	t.Cleanup(func() { rules.report(t, first == 1 && count >= usual && rules.lives == 3*count && !t.Failed()) })
 	if count <= largestBatch {
 		runHistories(t, first, count, &rules)
 		return
@@ -49,7 +49,9 @@ func runBatch(t *testing.T, first, count int, rules *ruleCount) {
 }
 
 func runHistories(t *testing.T, first, count int, rules *ruleCount) {
-	lives := map[string]func(*randomHistory){"storm": (*randomHistory).runStorm, "trials": (*randomHistory).compareTrials}
+	lives := map[string]func(*randomHistory){
+		"storm": (*randomHistory).runStorm, "trials": (*randomHistory).compareTrials, "copies": (*randomHistory).recoverClumsily,
+	}
 	for seed := first; seed < first+count; seed++ {
 		for name, live := range lives {
 			t.Run(fmt.Sprint(seed, "-", name), func(t *testing.T) {

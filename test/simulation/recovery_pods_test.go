@@ -46,6 +46,7 @@ func (k *kubelet) save(s *v1alpha2.EtcdSnapshot) {
 	for _, p := range k.processes {
 		if pod := k.w.podByUID(p.pod); p.Ready() && pod.UID != "" {
 			k.w.etcd.Copy(k.dataOfMember(pod), task.URI(task.LocationOf(s)))
+			s.Status.Artifact.Member = pod.Name
 			_, _, _, s.Status.Artifact.Revision = k.w.etcd.LogEnd(k.dataOfMember(pod))
 		}
 	}

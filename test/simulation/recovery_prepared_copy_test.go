@@ -25,14 +25,15 @@ func (w *world) prepare() (survivor string) {
 // loseOriginal leaves the prepared PVC as the last copy.
 func (w *world) loseOriginal(survivor string) {
 	w.t.Helper()
+	prepared := resource.SuccessorName(w.cluster())
 	w.loseVolumeOf(survivor)
 	w.deletePod(resource.PreviewPodName(w.cluster(), resource.PVCName(survivor))) // it holds the PVC
-	w.awaitOfferOfPreparedCopy()
+	w.awaitOfferOfCopy(prepared)
 }
 
-func (w *world) awaitOfferOfPreparedCopy() {
+func (w *world) awaitOfferOfCopy(successor string) {
 	w.t.Helper()
-	name := resource.PVCName(resource.SuccessorName(w.cluster()))
+	name := resource.PVCName(successor)
 	w.waitFor(name+" is offered", func() bool {
 		loss := w.status().QuorumLoss
 		return loss != nil && loss.Data != nil && loss.Data.Name == name
@@ -89,7 +90,7 @@ func TestOriginalReturnsWithWritesThatThePreparedCopyLacks(t *testing.T) {
 			x.shutDown("node-b", "node-c")
 			x.awaitPreparation(v1alpha2.PreparationComplete)
 			x.stopClusterController()
-			before := len(x.writer.acked)
+			before, prepared := len(x.writer.acked), resource.SuccessorName(x.cluster())
 			x.powerOn("node-b", "node-c")
 			x.waitFor("the cluster takes writes", func() bool { return len(x.writer.acked) > before+20 })
 			acked := slices.Clone(x.writer.acked)
@@ -98,7 +99,7 @@ func TestOriginalReturnsWithWritesThatThePreparedCopyLacks(t *testing.T) {
 			x.shutDown("node", "node-b", "node-c")
 			x.runFor(time.Minute)
 			x.startOperator()
-			x.awaitOfferOfPreparedCopy()
+			x.awaitOfferOfCopy(prepared)
 			if phase != "" {
 				x.acceptLoss()
 				x.awaitPhase(phase)

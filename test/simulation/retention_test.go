@@ -133,7 +133,6 @@ func TestVolumesOfAClusterThatWasNotCopiedNeverExpire(t *testing.T) {
 	}
 }
 
-// The Pod of the first member mounts the volume that it has copied, and most disks attach to one node at a time.
 func TestRestoreReusesVolumesWithinAQuota(t *testing.T) {
 	for _, quota := range []int{3, 4} {
 		for seed := range 2 {
@@ -154,10 +153,11 @@ func TestRestoreReusesVolumesWithinAQuota(t *testing.T) {
 
 func (a *admin) deleteAdvisedVolume() {
 	a.t.Helper()
-	var name string
+	var advice, name string
 	a.waitFor("the status names a volume", func() (found bool) {
-		_, name, found = strings.Cut(a.conditionOf(v1alpha2.ConditionReady).Message, " delete pvc ")
+		advice, name, found = strings.Cut(a.conditionOf(v1alpha2.ConditionReady).Message, " delete pvc ")
 		return found
 	})
+	a.restoreFrom(firstOffer(advice))
 	a.must(a.store.Delete(a.t.Context(), a.claimNamed(name)))
 }

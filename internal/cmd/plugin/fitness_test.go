@@ -58,7 +58,7 @@ func withStuckFollower() *observe.State {
 	summary.Reason, summary.Message = v1alpha2.FailureNotServing, "NotServing: "+fitness.NoLeader.Explain()
 	seen := observe.BuildCluster(s, now)
 	seen.Members[2].Verdict, seen.Members[2].StuckFor = fitness.Verdict{Stuck: fitness.NoLeader, StuckNow: true}, time.Hour
-	d := plan.Next(seen)
+	d := plan.Next(plan.Assess(plan.Facts(seen)))
 	report(s, v1alpha2.ConditionReady, metav1.ConditionFalse, d.Reason, d.Message)
 	report(s, v1alpha2.ConditionStalled, metav1.ConditionTrue, d.Reason, d.Message)
 	return s

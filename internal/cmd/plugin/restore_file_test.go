@@ -107,6 +107,16 @@ func TestVolumeHasRoomForTheDecompressedSnapshot(t *testing.T) {
 	}
 }
 
+// The cluster would be ready, and raise NOSPACE at its first write.
+func TestFileAboveTheQuotaIsRefused(t *testing.T) {
+	env := restoreEnv(nil)
+	env.state.Cluster.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(20 * mib))}
+	out, err := env.run(t, "restore", "copy", "--from", writeSnapshot(t, "3.6.0", 30*mib), "--like", "demo", "--apply")
+	if err == nil || !strings.Contains(err.Error(), "too much for a quota of 20") {
+		t.Errorf("got %v and\n%s", err, out)
+	}
+}
+
 // etcd 3.6 cannot read a snapshot of 3.7. If the cluster were created, its member would refuse the snapshot for ever.
 func TestFileOfANewerVersionIsRefusedBeforeTheClusterIsCreated(t *testing.T) {
 	path := writeSnapshot(t, "3.7.0", 0)

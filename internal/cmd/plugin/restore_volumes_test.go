@@ -26,21 +26,42 @@ func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 		"old --from volumes":                 "apply the manifest of the cluster first",
 		"new --from volume/a --like demo":    "newer writes may be on a PVC that you omitted; the cluster last used a, b",
 		"new --from volumes":                 "there is no retained PVC of a cluster named new",
-		"new --from volume/":                 `there is no member PVC named ""`,
+		"new --from volume/":                 `there is no PVC named ""`,
 		"new --from volume/a,c":              "a and c are from different clusters",
 		"new --from volume/x":                "kubectl -n default get pvc",
+		"new --from volume/bare --like demo": "the newest data on bare, without",
 		"old --from volume":                  "use --from volumes",
 		"old --from pvc/a":                   "use --from volumes",
 		"old --from data-old-1":              "use --from volumes",
 		"twice --from volumes":               "--from volume/d",
-		"demo --in-place --from volume/a":    "cannot be restored in place",
+		"demo --in-place --from volume/a":    `demo has no PVC named "a"`,
 	} {
 		env, aside := restoreEnv(nil), retainedPVC("aside", "old", "1")
 		aside.Labels[v1alpha2.LabelSetAside] = v1alpha2.SetAsideRecovered
 		env.objects = append(env.objects, aside, retainedPVC("a", "old", "1"), retainedPVC("b", "old", "1"),
-			retainedPVC("c", "twice", "2"), retainedPVC("d", "twice", "3"))
+			retainedPVC("c", "twice", "2"), retainedPVC("d", "twice", "3"),
+			&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "bare"}})
 		if got := fmt.Sprint(env.run(t, strings.Fields("restore "+args)...)); !strings.Contains(got, want) {
 			t.Errorf("%s: %q is missing in:\n%s", args, want, got)
+		}
+	}
+}
+
+func TestRestoreUsesWrongVolumesOnlyByName(t *testing.T) {
+	for _, tc := range []struct{ from, a, b, want string }{
+		{"volumes", `{"trust":"Outvoted"}`, "", "a is not used: its data differs from that of a majority"},
+		{"volumes", `{"trust":"Disputed","group":"x"}`, `{"trust":"Disputed","group":"y"}`, "--from volume/b: it has the data of y"},
+		{"volume/a,b", `{"trust":"Disputed","group":"x"}`, `{"trust":"Disputed","group":"y"}`, "nothing was changed"},
+		{"volume/a", `{"trust":"Outvoted"}`, "", "all members will serve the values of a, which may be wrong"},
+	} {
+		env := restoreEnv(nil)
+		for name, record := range map[string]string{"a": tc.a, "b": tc.b} {
+			pvc := retainedPVC(name, "old", "1")
+			pvc.Annotations[v1alpha2.AnnotationData] = record
+			env.objects = append(env.objects, pvc)
+		}
+		if got := fmt.Sprint(env.run(t, "restore", "old", "--from", tc.from, "--like", "demo")); !strings.Contains(strings.Join(strings.Fields(got), " "), tc.want) {
+			t.Errorf("%+v:\n%s", tc, got)
 		}
 	}
 }

@@ -75,7 +75,6 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	obs.last = state
 	o.Unreadable = lenient.unreadable
 	o.AssumeUnreadableValid(&observed)
-	assumeStillStuck(observed.Members)
 	observed.NoSlot = queuedSlots(c)
 	o.State = state
 	if err := obs.checkUser(dialer, o); err != nil {
@@ -86,15 +85,6 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	o.Decision = plan.Next(observed)
 	o.Unreachable = obs.unreachableReason(o)
 	return o, nil
-}
-
-// assumeStillStuck treats a member that the operator has marked as stuck as still stuck if its read fails. The plugin lacks the operator's
-// measurements, so the rules would otherwise never reach the restart or replacement of that member.
-func assumeStillStuck(members []plan.Member) {
-	for i := range members {
-		m := &members[i]
-		m.StuckNow = m.Stuck != "" && !m.Healthy() && !m.Down
-	}
 }
 
 // unreachableReason returns why no member could be reached, although some are running. It returns nil if at least one

@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -32,32 +33,28 @@ func (r *Reconciler) checkCRDKeepsInitialData(ctx context.Context, c *v1alpha2.E
 	return nil
 }
 
-// stopPreviousMember deletes an orphaned member of a previous cluster. That cannot be undone, so it first checks that the first new member
-// could be created.
-func (r *Reconciler) stopPreviousMember(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
-	if err := r.checkCRDKeepsInitialData(ctx, s.Cluster); err != nil {
+// beginInitialRestore records the recovery with which a new cluster starts from volumes. The token keeps the number of the last request,
+// so that this does not become valid again.
+func (r *Reconciler) beginInitialRestore(ctx context.Context, s *observe.State) error {
+	c := s.Cluster
+	if err := r.checkCRDKeepsInitialData(ctx, c); err != nil {
 		return err
 	}
-	if err := r.checkRootSecret(ctx, s.Cluster); err != nil {
-		return fmt.Errorf("it keeps running, because the first new member needs root's password: %w", err)
+	request := v1alpha2.RecoverySpec{
+		Token: resource.RecoveryToken(resource.InitialToken, c.UID, resource.LastRecoveryNumber(c)), Volumes: resource.ChosenVolumes(c),
 	}
-	if err := r.dryRunMember(ctx, s, observed); err != nil && !kube.IsDryRunUnsupported(err) {
-		return fmt.Errorf("it keeps running, because Kubernetes would refuse the first new member: %w", err)
-	}
-	return r.deleteMember(ctx, s.FindPreviousMember(name))
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		setDefaultsOfNewCluster(s, st)
+		st.Recovery = &v1alpha2.RecoveryStatus{Request: request, Phase: v1alpha2.RecoveryChecking, StartedAt: metav1.NewTime(r.Now())}
+	})
 }
 
-func (r *Reconciler) checkRootSecret(ctx context.Context, c *v1alpha2.EtcdCluster) error {
-	if resource.RootLoginOf(c) != v1alpha2.RootWithPassword {
-		return nil
-	}
-	name := c.Spec.Auth.RootCredentialsSecretRef.Name
-	var secret corev1.Secret
-	if err := r.Observer.APIReader.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, &secret); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("get Secret %s: %w", name, err)
-	}
-	if key := resource.PasswordKey(c.Spec.Auth.RootPasswordKey); len(secret.Data[key]) == 0 {
-		return fmt.Errorf("put it into the key %s of Secret %s", key, name)
-	}
-	return nil
+// recordInitialData makes the choice of the initial data final, with the cluster token and the version of etcd.
+func (r *Reconciler) recordInitialData(s *observe.State, st *v1alpha2.EtcdClusterStatus) {
+	st.WantedVersion = s.Cluster.Spec.Version
+	r.recordDefaultPolicy(s, st)
+	setToken(s, st)
+	st.FirstData = resource.InitialDataOf(s.Cluster)
+	st.FirstDataChosen = st.FirstData != nil ||
+		s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.InitialDataChoice(string(s.Cluster.UID), true)
 }

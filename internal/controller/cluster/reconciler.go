@@ -94,6 +94,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if !state.Cluster.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, nil // Kubernetes deletes all owned objects
 	}
+	r.recordData(ctx, state, observed)
 	next := r.decide(ctx, state.Cluster, observed)
 	if r.recordPatches(ctx, state, observed, next) {
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -44,13 +46,27 @@ func (r *Reconciler) annotateWithUID(ctx context.Context, c *v1alpha2.EtcdCluste
 	c.ObjectMeta = marked.ObjectMeta
 }
 
+// recordData writes what is known about the data on the objects that hold it. Like annotateWithUID it is no step: decisions use the same
+// facts before they are recorded, so a policy that rejects an annotation blocks nothing.
+func (r *Reconciler) recordData(ctx context.Context, s *observe.State, observed plan.Cluster) {
+	if observed.Disabled || observed.LegacyAdoption.InProgress {
+		return
+	}
+	for _, outdated := range s.OutdatedRecords() {
+		changed := outdated.Object.DeepCopyObject().(client.Object)
+		resource.SetDataRecord(changed, outdated.Wanted)
+		if err := kube.Patch(ctx, r.Client, outdated.Object, changed); err != nil && !kube.IsConflict(err) {
+			log.FromContext(ctx).Info("cannot record the state of the data yet", "object", changed.GetName(), "error", err)
+		}
+	}
+}
+
 // nameInitialMembers records the names of the members that bootstrap a new cluster, with the cluster token and the version of etcd.
 func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, count int) error {
 	if err := r.checkCRDKeepsInitialData(ctx, s.Cluster); err != nil {
 		return err
 	}
 	r.warnRetainedVolumes(s)
-	chosen := resource.InitialDataOf(s.Cluster)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.InitialMembers = nil // an in-memory standby may have had an initial member before
 		for range count {
@@ -58,26 +74,22 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 			st.InitialMembers = append(st.InitialMembers, resource.MemberName(s.Cluster.Name, s.Cluster.UID, s.LastOrdinal))
 		}
 		st.LastOrdinal = s.LastOrdinal
-		st.WantedVersion = s.Cluster.Spec.Version
-		r.recordDefaultPolicy(s, st)
-		setToken(s, st)
-		st.FirstData = chosen
-		if names := s.VolumesOfCopiedCluster(); len(names) > 0 {
-			st.RestoredVolumes = &v1alpha2.RestoredVolumesStatus{Names: names}
-		}
-		st.FirstDataChosen = chosen != nil ||
-			s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.InitialDataChoice(string(s.Cluster.UID), true)
+		r.recordInitialData(s, st)
 	})
 }
 
-// setToken sets the cluster token. A cluster without a token and without members is new, so it also gets the current defaults for the
-// topology spread and for TLS between members.
 func setToken(s *observe.State, st *v1alpha2.EtcdClusterStatus) {
+	setDefaultsOfNewCluster(s, st)
+	st.ClusterToken = resource.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID)
+}
+
+// setDefaultsOfNewCluster gives a cluster without a token and without members the current defaults for the topology spread, and for TLS
+// between members.
+func setDefaultsOfNewCluster(s *observe.State, st *v1alpha2.EtcdClusterStatus) {
 	if st.ClusterToken == "" && len(s.Members) == 0 {
 		st.SpreadWithNodeAffinity = true
 		st.PeerTLSByDefault = s.Cluster.Spec.Join == nil
 	}
-	st.ClusterToken = resource.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID)
 }
 
 func (r *Reconciler) recordStandbyMember(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) error {

@@ -103,7 +103,15 @@ func (r *Reconciler) commitToSource(ctx context.Context, s *observe.State, name 
 	given, _ := resource.SuccessorPlanOf(s.Recovery().SuccessorPod())
 	restore := given.Member.Restore
 	restore.Source = source.Restore.Source // the Pod may have been created before the newest volume was known
-	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
+	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
+		recovery := st.Recovery
+		if resource.AwaitsInitialRestore(s.Cluster) {
+			r.recordInitialData(s, st)
+			recovery.Request.Volumes = resource.ChosenVolumes(s.Cluster)
+			if names := s.VolumesOfCopiedCluster(name); len(names) > 0 {
+				st.RestoredVolumes = &v1alpha2.RestoredVolumesStatus{Names: names}
+			}
+		}
 		recovery.Phase = v1alpha2.RecoveryReplacing
 		recovery.Restore = restore
 		recovery.ExpiresAt = nil
@@ -155,7 +163,9 @@ func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 		recovery.ReusesVolumes = recovery.Successor.Beside != ""
 		recovery.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds
 		// These describe the previous members.
-		st.Auth = heldAuth(st.Auth)
+		if !resource.IsInitialRestore(s.Cluster) {
+			st.Auth = heldAuth(st.Auth)
+		}
 		st.Consistency = nil
 		st.CopiedFrom = nil
 		st.CorruptSince = nil

@@ -21,7 +21,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
-	"github.com/cozystack/etcd-operator/internal/revision"
 	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -30,10 +29,6 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=pods;persistentvolumeclaims,verbs=create;patch;delete
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;create
-
-// revisionGap is added to the highest revision that the operator has seen, if that is not below the floor. The cluster may have had more
-// writes since, but not a billion.
-const revisionGap = 1_000_000_000
 
 var errIncompleteSecret = errors.New("the Secret lacks keys")
 
@@ -59,10 +54,11 @@ func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, observ
 
 // createSuccessorVolume creates the PVC of the successor. On a shared volume, it records the successor's directory as unused instead, so
 // that the directory is deleted if the recovery fails.
-func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State) error {
+func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State, observed plan.Cluster) error {
 	record := resource.SuccessorOf(s.Cluster)
 	if record.Beside == "" {
-		return r.createOnce(ctx, resource.SuccessorPVC(s.Cluster))
+		source, _ := observed.PlannedData()
+		return r.createOnce(ctx, resource.SuccessorPVC(s.Cluster, s.Recovery().RecordForCopyOf(source)))
 	}
 	pvc := s.Recovery().SuccessorPVC()
 	own := resource.UnusedData{Directory: resource.SharedDirectory(record.Ordinal)}
@@ -75,14 +71,11 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	restore := source.Restore.DeepCopy()
 	m.Spec.Restore = restore
 	restore.Prepared = true
-	restore.RevisionBump = revisionGap
-	restore.MinRevision = revision.Floor(r.Now())
-	if highest := s.Cluster.Status.HighestRevision; highest >= restore.MinRevision {
-		restore.MinRevision = highest + revisionGap
-	}
+	restore.RevisionBump, restore.MinRevision = observe.RevisionsOfRestore(s.Cluster, r.Now())
 	p := resource.SuccessorPlan{Member: m.Spec, Source: name, RemovedUsers: resource.RemovedUsers(s.Cluster)}
 	restore.Access, p.Root = s.Recovery().RestoredAccess(restore)
 	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent(s.Cluster)}
+	in.IsChosen = s.Recovery().IsChosen(source)
 	for _, other := range s.Recovery().Sources { // another volume may turn out to be the newest
 		if other == source || (other.Kind == plan.OnVolume && source.Kind == plan.OnVolume) {
 			in.CopyBytes = max(in.CopyBytes, other.Bytes+other.LogBytes)

@@ -17,7 +17,7 @@ import (
 // Above the floor, a later restore from a file would begin below the revisions of this cluster.
 func TestARecoveryBeginsAtTheFloorUnlessTheClusterHasReachedIt(t *testing.T) {
 	floor := revision.Floor(noon)
-	for highest, want := range map[int64]int64{floor - revisionStep: floor, floor + 5: floor + 5 + revisionGap} {
+	for highest, want := range map[int64]int64{floor - revisionStep: floor, floor + 5: floor + 5 + 1_000_000_000} {
 		c := etcdCluster(func(c *v1alpha2.EtcdCluster) {
 			c.Status.HighestRevision = highest
 			c.Status.Recovery = &v1alpha2.RecoveryStatus{

@@ -39,7 +39,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.DeleteCopy:
 		return r.deleteCopy(ctx, s.FindCopy(plan.Copy(step)))
 	case plan.StopPreviousMember:
-		return r.stopPreviousMember(ctx, s, observed, step.Name)
+		return r.deleteMember(ctx, s.FindPreviousMember(step.Name))
 	case plan.StartStartupCheck:
 		return r.createStartupCheck(ctx, s, observed)
 	case plan.EndStartupCheck:
@@ -83,6 +83,9 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 
 	// Recoveries.
 	case plan.BeginRecovery:
+		if observed.Restore.FromVolumes && !observed.Recovery.Requested {
+			return r.beginInitialRestore(ctx, s)
+		}
 		return r.beginRecovery(ctx, s, step.Phase)
 	case plan.RecordRecovery:
 		return r.abortOrRestartRecovery(ctx, s, step)
@@ -100,7 +103,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 			recovery.Successor = nil
 		})
 	case plan.CreateSuccessorVolume:
-		return r.createSuccessorVolume(ctx, s)
+		return r.createSuccessorVolume(ctx, s, observed)
 	case plan.CreateSuccessorPod:
 		return r.createSuccessorPod(ctx, s, step.Source)
 	case plan.RecordSuccessor:
@@ -118,7 +121,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.FormAgain:
 		return r.rebootstrap(ctx, s)
 	case plan.RecordReuse:
-		return r.recordReuse(ctx, s)
+		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
 	case plan.CreateHeir: // a new member that reuses a set-aside PVC
 		avoid := observe.AvoidedPlaces(observed)
 		intent := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: avoid, ReusableVolume: s.FindPVC(step.Volume)}
@@ -210,7 +213,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.RestoreRecord:
 		return r.restoreRecord(ctx, s.Find(step.Name))
 	case plan.SetAside:
-		return r.setAside(ctx, s, s.FindPVC(step.Volume))
+		return r.setAside(ctx, s, s.Recovery().FindPVC(step.Volume))
 	case plan.InheritVolume:
 		return r.inheritVolume(ctx, s, s.FindRetainedVolume(step.Volume))
 	case plan.SetVolumeRetention:

@@ -41,6 +41,9 @@ func (r *Reconciler) setAside(ctx context.Context, s *observe.State, pvc *corev1
 		reason = v1alpha2.SetAsideRecovered // it may have a voter's data
 	}
 	resource.SetAside(changed, reason, r.Now())
+	if resource.IsSuccessor(pvc) {
+		resource.KeepSuccessorPVC(s.Cluster, changed, r.Now())
+	}
 	changed.Annotations[v1alpha2.AnnotationClusterToken] = s.Cluster.Status.ClusterToken
 	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
 		return fmt.Errorf("set aside volume %s: %w", pvc.Name, err)
@@ -56,14 +59,6 @@ func (r *Reconciler) inheritVolume(ctx context.Context, s *observe.State, pvc *c
 		return fmt.Errorf("set aside volume %s: %w", pvc.Name, err)
 	}
 	return nil
-}
-
-// recordReuse records that new members get no new volumes.
-func (r *Reconciler) recordReuse(ctx context.Context, s *observe.State) error {
-	if s.Cluster.Status.Recovery != nil {
-		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
-	}
-	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.RestoredVolumes.Reused = true })
 }
 
 // setRetention sets or removes the ownerReference of a PVC, so that it is deleted with the cluster or retained.
@@ -96,8 +91,7 @@ func (r *Reconciler) deleteVolume(ctx context.Context, pvc *corev1.PersistentVol
 // warnRetainedVolumes records an Event that names the volumes of a previous cluster of the same name, because users may expect the new
 // cluster to use them.
 func (r *Reconciler) warnRetainedVolumes(s *observe.State) {
-	copiesVolume := s.Restore != nil && s.Restore.MemberData
-	if len(s.RetainedVolumes) == 0 || copiesVolume {
+	if len(s.RetainedVolumes) == 0 {
 		return
 	}
 	start := "starts empty"

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -26,17 +28,16 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found c
 	outcome := found
 	err := kube.ChangeStatus(ctx, r.Client, r.Observer.APIReader, s.Cluster, func(cluster *v1alpha2.EtcdCluster) {
 		before = cluster.Status.Consistency
-		outcome = found.WithEarlier(listedAsDiverged(before, s.MemberList))
+		outcome = found.WithEarlier(slices.Concat(listedAsDiverged(before, s.MemberList), s.OutvotedIDs()))
 		cluster.Status.Consistency = &v1alpha2.ConsistencyCheck{
 			CheckedAt: metav1.NewTime(begun), Revision: outcome.Revision, Verdict: v1alpha2.ConsistencyVerdict(outcome.Agreement),
 			Compared: formatIDs(outcome.Compared), Diverged: formatIDs(outcome.Diverged), Message: outcome.Message,
-			Groups: disputedGroups(outcome, before), SnapshotsReceived: s.SnapshotsReceived(),
+			AgreedAt: agreedAt(outcome, before, s.MemberList, begun), Groups: disputedGroups(found, outcome, before),
+			SnapshotsReceived: s.SnapshotsReceived(),
 		}
 		cluster.Status.CopiedFrom = s.WithRaftSnapshots(cluster.Status.CopiedFrom)
-		if outcome.Agreement == consistency.Agreed {
-			for _, id := range cluster.Status.Consistency.Compared {
-				delete(cluster.Status.CopiedFrom, id)
-			}
+		for _, id := range outcome.Majority() {
+			delete(cluster.Status.CopiedFrom, observe.FormatID(id))
 		}
 	})
 	if err != nil {
@@ -57,14 +58,22 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found c
 }
 
 // disputedGroups keeps the earlier groups after an inconclusive comparison: a member that is down may still be the correct one.
-func disputedGroups(outcome consistency.Result, before *v1alpha2.ConsistencyCheck) (groups [][]string) {
-	if before != nil && outcome.Agreement == consistency.Unclear && !outcome.Differs() {
+func disputedGroups(found, outcome consistency.Result, before *v1alpha2.ConsistencyCheck) (groups [][]string) {
+	if before != nil && found.Agreement == consistency.Unclear && !found.Differs() {
 		return before.Groups
 	}
 	for _, ids := range outcome.Groups {
 		groups = append(groups, formatIDs(ids))
 	}
 	return groups
+}
+
+func agreedAt(outcome consistency.Result, before *v1alpha2.ConsistencyCheck, list *etcd.MemberList, begun time.Time) *metav1.Time {
+	isMissing := func(m etcd.Member) bool { return !m.Learner && !slices.Contains(outcome.Majority(), m.ID) }
+	if slices.ContainsFunc(list.Members, isMissing) {
+		return inventory.LastAgreement(before)
+	}
+	return &metav1.Time{Time: begun}
 }
 
 // postpone requeues a comparison that is due but cannot finish now. If the last verdict was Agreed and has expired, it becomes Unclear.

@@ -141,6 +141,7 @@ func (s *memberState) planObjects() provision.Objects {
 		Adopted:          resource.IsRecreated(m),
 		RemovalConfirmed: m.Spec.Removal != nil && m.Spec.Removal.Confirmed,
 		StopsForRecovery: s.stopsForRecovery(),
+		QuorumLost:       s.cluster != nil && (s.cluster.Status.QuorumLoss != nil || s.stopsForRecovery()),
 		KeepVolume:       s.keepsVolume(),
 		GrantOpen:        m.Status.Grant != nil && m.Status.Grant.State == v1alpha2.GrantOpen,
 		GrantUsed:        s.grantUsed(),

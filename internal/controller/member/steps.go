@@ -77,8 +77,12 @@ func (r *Reconciler) labelVolume(ctx context.Context, s *memberState) error {
 }
 
 func (r *Reconciler) setVolumeAside(ctx context.Context, s *memberState) error {
+	reason := s.member.Spec.Removal.Reason
+	if !s.keepsVolume() { // it stays only because the quorum is lost, and has to expire
+		reason = reasons.Orphaned
+	}
 	return r.patchObject(ctx, s.pvc, func(o client.Object) {
-		resource.SetAside(o, s.member.Spec.Removal.Reason, r.Now())
+		resource.SetAside(o, reason, r.Now())
 		o.GetAnnotations()[v1alpha2.AnnotationClusterToken] = s.member.Spec.ClusterToken
 		if f := s.member.Status.Failure; f != nil && f.EmptyVolumeUID == string(o.GetUID()) && !resource.HasPreviousData(o) {
 			resource.MarkEmpty(o)

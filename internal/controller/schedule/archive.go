@@ -162,11 +162,11 @@ func (s *archiveState) knownTimelines() []string {
 	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return id == "" })
 }
 
-// unreliableObjects returns the names of the stored snapshots that have failed their verification, or are being deleted.
+// unreliableObjects returns the names of the stored snapshots that have failed their verification, may be wrong, or are being deleted.
 func (s *archiveState) unreliableObjects() (names []string) {
 	for _, o := range s.plan.Snapshots {
 		isBeingDeleted := o.Complete && o.DeletesData && !o.DeletingSince.IsZero()
-		if o.Finding == backup.VerificationFailed || isBeingDeleted {
+		if o.Finding == backup.VerificationFailed || !o.Mark.IsSound() || isBeingDeleted {
 			names = append(names, storedName(s.snapshots[o.Name]))
 		}
 	}

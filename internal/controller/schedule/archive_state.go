@@ -108,6 +108,7 @@ func (r *ArchiveReconciler) readSource(ctx context.Context, from client.Reader, 
 	}
 	in := r.Agent
 	in.Source, a.AccessObstacle, err = prerequisite.FindSource(ctx, from, c, 0)
+	a.InDispute = in.Source.InDispute
 	if err == nil && a.AccessObstacle.Reason == "" {
 		s.desired = resource.Archiver(s.schedule, c, in)
 		s.endpoints = in.Source.Endpoints

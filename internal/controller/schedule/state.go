@@ -7,6 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -157,6 +160,10 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 	if err := from.List(ctx, &clusters, within, prerequisite.RestoreCandidates()); err != nil {
 		return fmt.Errorf("list EtcdClusters: %w", err)
 	}
+	markOf, err := s.readMarks(ctx, from)
+	if err != nil {
+		return err
+	}
 	destination, _ := task.DestinationOf(s.schedule)
 	for i := range snapshots.Items {
 		snapshot := &snapshots.Items[i]
@@ -168,6 +175,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		planned.InStore = task.SameLocation(snapshot.Spec.Destination, destination)
 		planned.Base = prerequisite.IsBaseAt(snapshot, s.schedule.Spec.Destination)
 		planned.OfCluster = s.cluster != nil && resource.IsAncestor(s.cluster, snapshot)
+		planned.Mark = markOf(snapshot)
 		s.checkRestorable(snapshot, &planned)
 		planned.UsedByRestore = slices.ContainsFunc(clusters.Items, func(c v1alpha2.EtcdCluster) bool {
 			return prerequisite.RestoresFrom(&c, snapshot)
@@ -175,6 +183,15 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		s.plan.Snapshots = append(s.plan.Snapshots, planned)
 	}
 	return nil
+}
+
+// readMarks returns a function that judges a snapshot now. The mark of one that has just completed may not be recorded yet.
+func (s *scheduleState) readMarks(ctx context.Context, from client.Reader) (func(*v1alpha2.EtcdSnapshot) copies.Mark, error) {
+	if s.cluster == nil {
+		return func(o *v1alpha2.EtcdSnapshot) copies.Mark { return inventory.RecordedMark(o) }, nil
+	}
+	marks, err := prerequisite.ReadMarks(ctx, from, s.cluster)
+	return func(o *v1alpha2.EtcdSnapshot) copies.Mark { return marks.OfSnapshot(s.cluster, o) }, err
 }
 
 // checkStore checks that the Secrets or the PVC of the destination exist. The operator does not watch these objects, so it reads

@@ -25,7 +25,7 @@ func (s *snapshotState) archiveSettings(kind task.Kind) *task.ArchiveSettings {
 		return nil
 	}
 	switch c := s.prerequisites.cluster; {
-	case kind == task.Save && c != nil && !s.input.ReusesStored: // only a newly taken snapshot is registered
+	case kind == task.Save && c != nil && !s.input.ReusesStored && !s.prerequisites.source.InDispute: // only new, sound data is registered
 		return resource.BaseSnapshotSettings(c)
 	case kind == task.Verify:
 		return &task.ArchiveSettings{} // any non-nil value enables archive verification

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
+	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
+
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -17,7 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// LastSnapshotReconciler maintains status.lastSnapshot and status.protectedObjects of the clusters, and the metrics of their snapshots.
+// LastSnapshotReconciler maintains status.lastSnapshot and status.protectedObjects of the clusters, and the marks and metrics of their
+// snapshots.
 type LastSnapshotReconciler struct {
 	Client client.Client
 	// APIReader reads from the API server, and not from the cache.
@@ -38,6 +42,9 @@ func (r *LastSnapshotReconciler) Reconcile(ctx context.Context, req reconcile.Re
 	if err := r.Client.List(ctx, &all, client.InNamespace(req.Namespace), kube.OfCluster(req.Name)); err != nil {
 		return reconcile.Result{}, fmt.Errorf("list EtcdSnapshots: %w", err)
 	}
+	if err := r.markSnapshots(ctx, cluster, all.Items); err != nil {
+		return reconcile.Result{}, err
+	}
 	last, verified := newestSnapshots(cluster, all.Items)
 	r.updateMetrics(cluster, last, verified)
 	protected, err := r.readProtectedObjects(ctx, cluster, all.Items)
@@ -45,6 +52,28 @@ func (r *LastSnapshotReconciler) Reconcile(ctx context.Context, req reconcile.Re
 		return reconcile.Result{}, err
 	}
 	return reconcile.Result{}, client.IgnoreNotFound(r.updateCluster(ctx, cluster, lastSnapshot(last), protected))
+}
+
+// markSnapshots records on each snapshot what is known about the member that it was taken from.
+func (r *LastSnapshotReconciler) markSnapshots(ctx context.Context, c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot) error {
+	if len(all) == 0 {
+		return nil
+	}
+	marks, err := prerequisite.ReadMarks(ctx, r.Client, c)
+	if err != nil {
+		return err
+	}
+	for i := range all {
+		s := &all[i]
+		if mark := marks.OfSnapshot(c, s); mark != inventory.RecordedMark(s) {
+			before := s.DeepCopy()
+			resource.SetDataRecord(s, inventory.RecordOf(mark))
+			if err := kube.Patch(ctx, r.Client, before, s); client.IgnoreNotFound(err) != nil {
+				return fmt.Errorf("annotate EtcdSnapshot %s: %w", s.Name, err)
+			}
+		}
+	}
+	return nil
 }
 
 // newestSnapshots returns the newest complete snapshot of a cluster, and the newest verified one; nil if there is none.
@@ -64,10 +93,10 @@ func newestSnapshots(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot) (last
 	return last, verified
 }
 
-// countsForCluster reports whether a snapshot is complete, not being deleted, and of this cluster, not of a previous one with its name.
+// countsForCluster reports whether a snapshot is complete, sound, not being deleted, and of this cluster, not of a previous one with its name.
 func countsForCluster(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	return s.Spec.ClusterRef.Name == c.Name && s.Status.Phase == v1alpha2.SnapshotComplete && s.DeletionTimestamp.IsZero() &&
-		resource.IsAncestor(c, s)
+		resource.IsAncestor(c, s) && inventory.RecordedMark(s).IsSound()
 }
 
 // isNewer compares revisions, which do not depend on clocks. For equal revisions, the time of completion decides, and then the name.

@@ -50,10 +50,13 @@ func (v *volume) hashPage(page etcd.Page) etcd.PageHash {
 }
 
 // IsDamaged reports whether the member has a value that Corrupt has changed, on its own volume or on one that it has copied.
-func (p *Process) IsDamaged() bool {
+func (p *Process) IsDamaged() bool { return p.Damage() != 0 }
+
+// Damage identifies the call of Corrupt whose value the member has. It is 0 if there is none.
+func (p *Process) Damage() uint64 {
 	p.world.mu.Lock()
 	defer p.world.mu.Unlock()
-	return p.data.damage != 0
+	return p.data.damage
 }
 
 // Corrupt changes a value in the member's database, like World.Corrupt.

@@ -103,6 +103,16 @@ func (w *World) Copy(from, to string) {
 	w.volumes[to] = &data
 }
 
+// KeysOn returns the keys in the log on a volume, and whether Corrupt has changed a value.
+func (w *World) KeysOn(volume string) (keys []string, isDamaged bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if v := w.volumes[volume]; v != nil && v.formatted {
+		return v.log.keys(), v.damage != 0
+	}
+	return nil, false
+}
+
 // Corrupt damages the data on a volume, so that its hash differs from that of every other volume, even of another corrupted one. This
 // remains unnoticed until hashes are compared.
 func (w *World) Corrupt(volume string) {

@@ -34,6 +34,7 @@ type Archive struct {
 	AccessObstacle Obstacle      // why a new archiver could not connect to the members
 	// Downgrading means that the members still run a newer minor than the spec asks for, so no new snapshot would be readable.
 	Downgrading bool
+	InDispute   bool // no member has sound data for a base snapshot
 	NoBucket    bool // the destination is no longer a bucket, so nothing can be pruned
 
 	Archivers           []Archiver    // the oldest first
@@ -321,7 +322,7 @@ func (a Archive) hasReplacement() bool {
 // does not help, because the changes between that snapshot and the start are not archived.
 func takeBase(a Archive) ArchiveDecision {
 	needed := a.neededBase()
-	canTake := a.HasQuorum && !a.ClusterPaused && !a.Downgrading && !a.Obstacle.isBlocking()
+	canTake := a.HasQuorum && !a.ClusterPaused && !a.Downgrading && !a.InDispute && !a.Obstacle.isBlocking()
 	if needed == 0 || !canTake || len(a.activeInStore()) > 0 {
 		return ArchiveDecision{}
 	}
@@ -347,6 +348,14 @@ func (a Archive) neededBase() int64 {
 	}
 	if _, exists := a.firstBase(0); !exists && best.CaughtUp { // all were deleted, or have become unusable
 		return max(best.NeedsSnapshot, 1)
+	}
+	for _, o := range slices.Backward(a.Completed()) {
+		if o.isGoodBase() {
+			break
+		}
+		if o.Base && o.ClusterID == a.ClusterID && !o.Mark.IsSound() { // a restore of the latest point would begin with it
+			return max(best.NeedsSnapshot, o.Revision)
+		}
 	}
 	return best.NeedsSnapshot
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
 )
 
 // The volumes have the revision 1 or 2, or are unreadable. Revision 2 may have been acknowledged if a majority of the voters may have it.
@@ -63,6 +65,22 @@ func TestRetentionKeepsTheNewestGoodSnapshotBeforeTheWindow(t *testing.T) {
 	expect("[20 60]")
 	a.Continuous = false
 	expect("[20 40 60]")
+}
+
+func TestBaseWithWrongDataIsFollowedByAnother(t *testing.T) {
+	a := archiveWithBases(60, 80)
+	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Reported: true, ArchiverReport: ArchiverReport{CaughtUp: true}}}
+	if d := takeBase(a); d.Step != nil {
+		t.Fatalf("with good bases: %+v", d)
+	}
+	a.Snapshots[1].Mark.Trust = copies.Outvoted
+	if takeBase(a).Step == nil {
+		t.Error("the newest base stays one with wrong data")
+	}
+	a.InDispute = true
+	if d := takeBase(a); d.Step != nil {
+		t.Errorf("in a dispute: %+v", d)
+	}
 }
 
 func TestPruningKeepsWhatCanStillBeRestored(t *testing.T) {

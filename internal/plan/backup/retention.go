@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
@@ -100,7 +102,12 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	always[s.windowBase(complete, ScheduledSnapshot.isGoodBase)] = true
 	always[s.windowBase(complete, ScheduledSnapshot.isIntactBase)] = true // its key may be missing only for a moment
 	surplus := surplusBases(complete)
+	unsound := map[copies.Mark]int{}
 	for _, snapshot := range slices.Backward(complete) {
+		if !snapshot.Mark.IsSound() { // keepLast applies to each group of a dispute separately
+			unsound[snapshot.Mark]++
+			surplus[snapshot.Name] = unsound[snapshot.Mark] > s.Retention.KeepLast
+		}
 		switch {
 		case always[snapshot.Name], kept < s.Retention.KeepLast && !surplus[snapshot.Name], s.isWithinKeepFor(snapshot):
 			if snapshot.countsForKeepLast() {
@@ -119,10 +126,13 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 func (s ScheduledSnapshot) countsForKeepLast() bool { return s.isRestorable() && !s.Unscheduled }
 
 func (s ScheduledSnapshot) isRestorable() bool {
-	return s.Finding != VerificationFailed && !s.Unreadable
+	return s.isIntact() && !s.Unreadable
 }
 
-func (s ScheduledSnapshot) isIntactBase() bool { return s.Base && s.Finding != VerificationFailed }
+func (s ScheduledSnapshot) isIntact() bool {
+	return s.Finding != VerificationFailed && s.Mark.IsSound()
+}
+func (s ScheduledSnapshot) isIntactBase() bool { return s.Base && s.isIntact() }
 
 // surplusBases returns the unscheduled base snapshots that keepLast does not keep, because recurring gaps can cause one each minute.
 // Each timeline keeps its first snapshot, and its newest maxGaps unscheduled ones.
@@ -167,8 +177,8 @@ func alwaysKept(complete []ScheduledSnapshot) map[string]bool {
 	intact := map[string]bool{} // by cluster ID
 	verified := false
 	for _, snapshot := range slices.Backward(complete) {
-		isIntact := snapshot.Finding != VerificationFailed
-		passed := snapshot.Finding == VerificationPassed
+		isIntact := snapshot.isIntact()
+		passed := isIntact && snapshot.Finding == VerificationPassed
 		isNewest := len(always) == 0
 		isNewestIntact := isIntact && !intact[snapshot.ClusterID]
 		isNewestVerified := passed && !verified
@@ -203,7 +213,7 @@ func (s Schedule) isWithinKeepFor(snapshot ScheduledSnapshot) bool {
 	}
 	var last time.Time
 	for _, other := range s.Snapshots {
-		if other.Created.After(last) {
+		if other.Created.After(last) && (other.Mark.IsSound() || !snapshot.Mark.IsSound()) {
 			last = other.Created
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
 )
 
 // verifiedAt returns a snapshot that was completed and verified at the given minute (see at). Without an outcome it is only complete.
@@ -25,7 +27,8 @@ func verifiedAt(name string, minutes float64, outcome VerificationOutcome) Sched
 
 // parseSnapshots parses "name@minute,mark,…". The marks are: ! failed, V verified, F verification failed, ? last verification
 // inconclusive, ~ verification in progress, * needed by a cluster, r<n> revision, c<id> cluster ID, w<minute> creation time by
-// the API server. By default, a snapshot is complete, of cluster 1, and its revision is its position in the text.
+// the API server, D<group> disputed.
+// By default, a snapshot is complete, of cluster 1, and its revision is its position in the text.
 func parseSnapshots(t *testing.T, text string) (snapshots []ScheduledSnapshot) {
 	t.Helper()
 	for i, field := range strings.Fields(text) {
@@ -41,6 +44,8 @@ func parseSnapshots(t *testing.T, text string) (snapshots []ScheduledSnapshot) {
 				s.Verification, s.Finding = Verification{StartedAt: at(minute), Outcome: VerificationPassed}, VerificationPassed
 			case 'F':
 				s.Verification, s.Finding = Verification{StartedAt: at(minute), Outcome: VerificationFailed}, VerificationFailed
+			case 'D':
+				s.Mark = copies.Mark{Trust: copies.Disputed, Group: mark[1:]}
 			case '?':
 				s.Verification = Verification{StartedAt: at(minute), Outcome: VerificationInconclusive}
 			case '~':
@@ -95,6 +100,9 @@ func TestRetentionRules(t *testing.T) {
 		"an inconclusive retry keeps it damaged":  {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3,F,? d@4", "a", false},
 		"the newest intact one is always kept":    {Retention{KeepFor: time.Minute}, 100, "a@1 b@2 c@3,F", "a", true},
 		"the newest is kept even if damaged":      {Retention{KeepFor: time.Minute}, 100, "a@1,F b@2,F", "a", true},
+		"disputed ones make no other one expire":  {Retention{KeepLast: 2}, 10, "a@1 b@2 c@3,Dx d@4,Dx e@5,Dx", "c", false},
+		"disputed ones do not age the others":     {Retention{KeepFor: time.Minute}, 100, "a@1 b@1.5 c@100,Dx", "", false},
+		"keepLast applies to each group":          {Retention{KeepLast: 1}, 10, "a@1 b@2,Dx c@3,Dy d@4,Dy", "c", false},
 		"one that is being verified is kept":      {Retention{KeepLast: 1}, 10, "a@1 b@2,~ c@3", "a", false},
 		"one that a cluster needs is kept":        {Retention{KeepLast: 1}, 10, "a@1,* b@2 c@3", "b", false},
 		"revisions order a cluster's snapshots":   {Retention{KeepLast: 2}, 10, "a@1 b@9000,r2 c@3 d@4", "a b", false},

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
@@ -73,13 +75,14 @@ type ScheduledSnapshot struct {
 	// ClusterID and Revision describe the stored data. They order snapshots independently of clocks.
 	ClusterID   string
 	Revision    int64
-	Store       string // the destination with its credentials: if one store refuses a deletion, another may not
-	InStore     bool   // it is stored at the current destination
-	Base        bool   // it is a base snapshot of the archive at the current destination
-	Copied      bool   // a backup tool has created it again, so Created says nothing about its age
-	Unscheduled bool   // it was taken for no run: the archive lacked a base snapshot, or it is First
-	First       bool   // it was taken because the schedule had no snapshot of the cluster's data
-	OfCluster   bool   // it has data of the current cluster, and not of a predecessor with the same name
+	Mark        copies.Mark // a snapshot that is not sound is no base, and makes no other one expire
+	Store       string      // the destination with its credentials: if one store refuses a deletion, another may not
+	InStore     bool        // it is stored at the current destination
+	Base        bool        // it is a base snapshot of the archive at the current destination
+	Copied      bool        // a backup tool has created it again, so Created says nothing about its age
+	Unscheduled bool        // it was taken for no run: the archive lacked a base snapshot, or it is First
+	First       bool        // it was taken because the schedule had no snapshot of the cluster's data
+	OfCluster   bool        // it has data of the current cluster, and not of a predecessor with the same name
 	// DefaultRetention means that it was taken while DefaultKeepLast applied.
 	DefaultRetention bool
 	// Unreadable means that a restore cannot use it now: the cluster's etcd is older, or the schedule's Secret lacks its key.

@@ -120,18 +120,40 @@ func hashIDs(hashes []Hash) []uint64 {
 	return all
 }
 
-// WithEarlier adds the members whose data differed in earlier comparisons, unless c has compared them again. A member that does not respond
-// now still has its wrong data. Such members turn the result Agreed into Diverged, but Unclear stays Unclear.
+// Majority returns the members that hold the same data as an independent majority.
+func (c Result) Majority() []uint64 {
+	if c.Agreement != Agreed && c.Agreement != Diverged {
+		return nil
+	}
+	return without(c.Compared, c.Diverged)
+}
+
+func without(ids, others []uint64) []uint64 {
+	return slices.DeleteFunc(slices.Clone(ids), func(id uint64) bool { return slices.Contains(others, id) })
+}
+
+// WithEarlier adds the members that a majority has outvoted before, unless they agree with a majority now. Such members turn the result
+// Agreed into Diverged, and are no party to a dispute. Unclear stays Unclear.
 func (c Result) WithEarlier(diverged []uint64) Result {
-	missed := slices.DeleteFunc(slices.Clone(diverged), func(id uint64) bool { return slices.Contains(c.Compared, id) })
+	missed := slices.Compact(slices.Sorted(slices.Values(without(diverged, slices.Concat(c.Majority(), c.Diverged)))))
 	if len(missed) == 0 {
 		return c
 	}
 	if c.Agreement == Agreed {
 		c.Agreement = Diverged
 	}
+	var groups [][]uint64
+	for _, group := range c.Groups {
+		if others := without(group, missed); len(others) > 0 {
+			groups = append(groups, others)
+		}
+	}
+	c.Groups = nil
+	if len(groups) > 1 {
+		c.Groups = groups
+	}
 	c.Diverged = slices.Sorted(slices.Values(slices.Concat(c.Diverged, missed)))
-	c.Message += fmt.Sprintf("; these members held different data when they were last compared: %x", missed)
+	c.Message += fmt.Sprintf("; these members differed from a majority in an earlier comparison: %x", missed)
 	return c
 }
 

@@ -16,7 +16,7 @@ func (o Origins) of(id uint64) []uint64 {
 
 // Record notes that a learner follows a leader. Earlier leaders remain origins: nothing shows which one has sent the database.
 func (o Origins) Record(learner, leader uint64) {
-	all := slices.Concat(o[learner], o.of(leader))
+	all := slices.Concat(o[learner], o.of(leader), []uint64{leader})
 	slices.Sort(all)
 	o[learner] = slices.Compact(all)
 }

@@ -39,13 +39,15 @@ type Scan struct {
 	Done bool
 
 	hashes  map[uint64]Hash
+	differs map[uint64]bool // voters that were dropped after their pages had differed from those of all others
 	maxKeys int64
 	prefix  int // the keys of the range share this many bytes with Page.From
 }
 
 // NewScan begins a scan of these voters. largestValue is in bytes.
 func NewScan(voters []uint64, largestValue int64) *Scan {
-	s := &Scan{Page: Page{Limit: 1}, hashes: map[uint64]Hash{}, maxKeys: min(maxPageKeys, maxPageBytes/largestValue)}
+	s := &Scan{Page: Page{Limit: 1}, hashes: map[uint64]Hash{}, differs: map[uint64]bool{}}
+	s.maxKeys = min(maxPageKeys, maxPageBytes/largestValue)
 	for _, id := range voters {
 		s.hashes[id] = Hash{ID: id}
 	}
@@ -60,8 +62,27 @@ func (s *Scan) HashOf(id uint64) Hash {
 	return Hash{ID: id, Missing: "it became a voter during the comparison"}
 }
 
-// Drop leaves a voter out of the result.
-func (s *Scan) Drop(id uint64, why string) { s.hashes[id] = Hash{ID: id, Missing: why} }
+// Reads reports whether a voter gets the next page.
+func (s *Scan) Reads(id uint64) bool { return s.HashOf(id).Missing == "" && !s.differs[id] }
+
+// Drop stops reading a voter. It is left out of the result, unless its pages have differed: no later page could undo that.
+func (s *Scan) Drop(id uint64, why string) {
+	others, equal := 0, 0
+	for other, h := range s.hashes {
+		if other == id || !s.Reads(other) {
+			continue
+		}
+		others++
+		if h.Hash == s.hashes[id].Hash {
+			equal++
+		}
+	}
+	if others > 0 && equal == 0 {
+		s.differs[id] = true
+		return
+	}
+	s.hashes[id] = Hash{ID: id, Missing: why}
+}
 
 // Add takes the responses of all remaining voters to s.Page, and computes the next page. To keep ranges small, each covers one key
 // prefix. The prefix grows by a byte while the range has more than maxCounted keys, and shrinks when the range is exhausted.
@@ -77,6 +98,9 @@ func (s *Scan) Add(responses map[uint64]PageHash) {
 			next = append(next, a.Next)
 		}
 	}
+	for id := range s.differs { // their hashes stay comparable
+		s.hashes[id] = Hash{ID: id, Hash: s.hashes[id].Hash, Revision: s.Page.Revision}
+	}
 	switch {
 	case len(next) > 0:
 		s.Page.From = slices.Min(next) // skips no key of any voter
@@ -86,7 +110,7 @@ func (s *Scan) Add(responses map[uint64]PageHash) {
 		}
 	case left > 0:
 		for id := range responses {
-			s.Drop(id, "its keys are out of order")
+			s.hashes[id] = Hash{ID: id, Missing: "its keys are out of order"}
 		}
 		s.Done = true
 	case s.Page.To == "" || len(responses) == 0:

@@ -74,3 +74,18 @@ func TestADamagedKeyDoesNotLeadAScanAstray(t *testing.T) {
 		t.Errorf("without a way forward, the scan has %+v", s)
 	}
 }
+
+func TestScanRemembersADifferenceOfADroppedVoter(t *testing.T) {
+	same, other := PageHash{Hash: 1, Left: 1, Next: "a\x00"}, PageHash{Hash: 2, Left: 1, Next: "a\x00"}
+	for want, page := range map[Agreement]PageHash{Agreed: same, Diverged: other} {
+		s := NewScan([]uint64{1, 2, 3}, 1<<20)
+		s.Page.Revision = 9
+		s.Add(map[uint64]PageHash{1: same, 2: same, 3: page})
+		s.Drop(3, "timeout")
+		s.Page.Revision = 12
+		s.Add(map[uint64]PageHash{1: {Hash: 5}, 2: {Hash: 5}})
+		if r := Compare([]Hash{s.HashOf(1), s.HashOf(2), s.HashOf(3)}, Origins{}); r.Agreement != want || s.Reads(3) {
+			t.Errorf("the verdict is %s, want %s: %s", r.Agreement, want, r.Message)
+		}
+	}
+}

@@ -135,7 +135,7 @@ func removeObjects(p Objects) Decision {
 		return Decision{Step: DeletePod, Message: "etcd has removed the member"}
 	case !p.Volume.Exists, !p.Volume.Ours, p.Volume.Deleting, p.Volume.SetAside:
 		return Decision{}
-	case p.KeepVolume:
+	case p.KeepVolume, p.QuorumLost && p.Recorded:
 		return Decision{Step: SetVolumeAside, Message: "etcd has removed the member, and its volume is kept for a while"}
 	default:
 		return Decision{Step: DeleteVolume, Message: "etcd has removed the member"}

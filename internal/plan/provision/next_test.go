@@ -134,6 +134,11 @@ func everyEtcdMember() []Objects {
 			continue
 		}
 		members = append(members, member)
+		if member.RemovalConfirmed && !member.KeepVolume && !member.ShouldPause {
+			withoutQuorum := member
+			withoutQuorum.QuorumLost = true
+			members = append(members, withoutQuorum)
+		}
 		if member.GrantOpen = !member.GrantUsed; member.GrantOpen {
 			members = append(members, member)
 		}
@@ -230,10 +235,10 @@ var memberDecisionClaims = []struct {
 		return ends && (!p.RemovalConfirmed || p.Pod.Exists && (p.Pod.Ours || p.Pod.OfPreviousMember || p.Pod.Orphaned))
 	}},
 	{"a volume that is to be kept is not deleted", func(p Objects, r Decision) bool {
-		return r.Step == DeleteVolume && (p.KeepVolume || p.Volume.SetAside)
+		return r.Step == DeleteVolume && (p.KeepVolume || p.QuorumLost && p.Recorded || p.Volume.SetAside)
 	}},
 	{"a volume is set aside once, and only if it is to be kept", func(p Objects, r Decision) bool {
-		return r.Step == SetVolumeAside && (!p.KeepVolume || p.Volume.SetAside)
+		return r.Step == SetVolumeAside && (!p.KeepVolume && !p.QuorumLost || p.Volume.SetAside)
 	}},
 	{"a volume that was set aside is not changed", func(p Objects, r Decision) bool {
 		return p.Volume.SetAside && slices.Contains([]Step{LabelVolume, DeleteVolume, CreateVolume}, r.Step)

@@ -12,6 +12,7 @@ type Objects struct {
 	ShouldPause      bool // it has to be paused
 	RemovalConfirmed bool // etcd has removed it
 	StopsForRecovery bool // a recovery stops all members, and clients wait until that is done
+	QuorumLost       bool // no quorum serves the data, so the volume of any member may have the newest copy
 	KeepVolume       bool // after its removal, its volume is set aside (kept for a while) instead of deleted
 
 	GrantOpen       bool   // its status records an unused grant: the permission to start on an empty volume; see Next

@@ -189,7 +189,7 @@ spec:
     - /etcd-operator
     - snapshot
     - fetch
-    - --task={"snapshot":"now","location":{"pvc":{"claimName":"backups","subPath":"db/now.db.zst"}},"installTo":"/scratch/restore-agent","maxBytes":17179869184,"exact":true,"expect":{"uri":"s3://backups/db/now.db","sizeBytes":7,"checksum":"sha256:ab","etcdVersion":"3.5.35"},"etcdVersion":"3.5.35","file":"/scratch/snapshot.db","dataDir":"/var/lib/etcd/data"}
+    - --task={"snapshot":"now","location":{"pvc":{"claimName":"backups","subPath":"db/now.db.zst"}},"installTo":"/scratch/restore-agent","quota":4294967296,"maxBytes":17179869184,"exact":true,"expect":{"uri":"s3://backups/db/now.db","sizeBytes":7,"checksum":"sha256:ab","etcdVersion":"3.5.35"},"etcdVersion":"3.5.35","file":"/scratch/snapshot.db","dataDir":"/var/lib/etcd/data"}
     command:
     - /etcd-launcher
     - start

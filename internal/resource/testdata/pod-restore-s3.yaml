@@ -200,7 +200,7 @@ spec:
     - /etcd-operator
     - snapshot
     - fetch
-    - --task={"snapshot":"now","location":{"s3":{"endpoint":"https://s3.example.com","bucket":"backups","key":"db/\u0024(AWS_SECRET_ACCESS_KEY).db","credentialsSecretRef":{"name":"s3"},"serviceAccountName":"reader","caSecretRef":{"name":"s3-ca"}}},"installTo":"/scratch/restore-agent","maxBytes":17179869184,"exact":true,"expect":{"uri":"s3://backups/db/now.db","sizeBytes":7,"checksum":"sha256:ab","etcdVersion":"3.5.35"},"etcdVersion":"3.6.16","file":"/var/lib/etcd/fetched/snapshot.db","dataDir":"/var/lib/etcd/data"}
+    - --task={"snapshot":"now","location":{"s3":{"endpoint":"https://s3.example.com","bucket":"backups","key":"db/\u0024(AWS_SECRET_ACCESS_KEY).db","credentialsSecretRef":{"name":"s3"},"serviceAccountName":"reader","caSecretRef":{"name":"s3-ca"}}},"installTo":"/scratch/restore-agent","quota":536870912,"maxBytes":17179869184,"exact":true,"expect":{"uri":"s3://backups/db/now.db","sizeBytes":7,"checksum":"sha256:ab","etcdVersion":"3.5.35"},"etcdVersion":"3.6.16","file":"/var/lib/etcd/fetched/snapshot.db","dataDir":"/var/lib/etcd/data"}
     command:
     - /etcd-launcher
     - start

@@ -157,7 +157,7 @@ spec:
         - ALL
       readOnlyRootFilesystem: true
     startupProbe:
-      failureThreshold: 1800
+      failureThreshold: 2147483647
       httpGet:
         path: /livez
         port: metrics

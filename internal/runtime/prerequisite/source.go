@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
+
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
@@ -71,12 +73,12 @@ func databaseBytes(c *v1alpha2.EtcdCluster) int64 {
 	return c.Status.DBSize.Value()
 }
 
-// findVoters returns the voters of the cluster, sorted by name. If there are none to save from, it sets a.obstacle.
+// findVoters returns the voters with the most trusted data, sorted by name. If there are none to save from, it sets a.obstacle.
 func findVoters(ctx context.Context, from client.Reader, a *access) (voters []*v1alpha2.EtcdMember, err error) {
 	c := a.cluster
-	var members v1alpha2.EtcdMemberList
-	if err := from.List(ctx, &members, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
-		return nil, fmt.Errorf("list EtcdMembers: %w", err)
+	members, err := listMembers(ctx, from, c)
+	if err != nil {
+		return nil, err
 	}
 	a.obstacle.Reason = v1alpha2.ReasonClusterNotReady
 	if resource.NeedsLegacyAdoption(c, members.Items) {
@@ -94,8 +96,23 @@ func findVoters(ctx context.Context, from client.Reader, a *access) (voters []*v
 		return nil, nil
 	}
 	a.obstacle = backup.Obstacle{}
+	voters, isSound := inventory.BestOf(inventory.MarksOf(c, members.Items), voters, (*v1alpha2.EtcdMember).GetName)
+	a.source.InDispute = !isSound
 	slices.SortFunc(voters, func(a, b *v1alpha2.EtcdMember) int { return cmp.Compare(a.Name, b.Name) })
 	return voters, nil
+}
+
+// ReadMarks returns the marks of a cluster's members.
+func ReadMarks(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster) (inventory.Marks, error) {
+	members, err := listMembers(ctx, from, c)
+	return inventory.MarksOf(c, members.Items), err
+}
+
+func listMembers(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster) (members v1alpha2.EtcdMemberList, _ error) {
+	if err := from.List(ctx, &members, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
+		return members, fmt.Errorf("list EtcdMembers: %w", err)
+	}
+	return members, nil
 }
 
 // readTrust finds the CA bundle for connections to members, and the client certificate if a member requires one.

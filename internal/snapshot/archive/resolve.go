@@ -103,15 +103,15 @@ func (a Archive) resolveIn(ctx context.Context, o TimelineSummary, t Target) (Pl
 	return p, nil
 }
 
-// planReadable falls back to an older base if the reader cannot use the newest, for example after a downgrade. If none is usable, it
-// returns the plan with the newest base, whose download then reports the problem.
+// planReadable falls back to an older base if the reader avoids the newest or cannot use it, for example after a downgrade. If there is no
+// better one, it returns the plan with the newest base, whose download then reports any problem.
 func (a Archive) planReadable(ctx context.Context, o *TimelineSummary, t Target) (Plan, error) {
 	first, err := a.plan(ctx, o, t)
 	if err != nil {
 		return Plan{}, err
 	}
 	rest, p := *o, first
-	for a.Reader.Obstacle(p.Record.Artifact) != "" {
+	for a.Reader.Obstacle(p.Record.Artifact) != "" || slices.Contains(a.Reader.Avoid, p.Base.Snapshot.Name) {
 		rest.Bases = without(rest.Bases, []string{p.Base.Snapshot.Name})
 		switch p, err = a.plan(ctx, &rest, t); {
 		case errors.Is(err, errNoWindow), errors.As(err, new(*TargetError)), err == nil && p.Revision != first.Revision:

@@ -149,6 +149,19 @@ func TestAnOlderSnapshotReplacesOneThatIsGoneOrDamaged(t *testing.T) {
 	w.refuses(archive.Target{}, archive.ErrNewerFormat)
 }
 
+func TestASnapshotThatTheReaderAvoidsIsTheLastResort(t *testing.T) {
+	w := newWorld(t)
+	for revision := range int64(2) {
+		w.Snapshot()
+		w.storeUpTo(3 + revision)
+	}
+	w.a.Reader.Avoid = []string{"a1-2.db"}
+	equal(t, w.resolve(archive.Target{}).Base.Snapshot.Name, "a1-1.db")
+	w.restores(archive.Target{}, w.Keys())
+	w.remove("a1-1.db")
+	equal(t, w.resolve(archive.Target{}).Base.Snapshot.Name, "a1-2.db")
+}
+
 func TestALaterSegmentWithdrawsTheEnd(t *testing.T) {
 	w := newWorld(t)
 	w.Snapshot()

@@ -17,7 +17,7 @@ type Reader struct {
 	RefusesPlain bool `json:"refusesPlain,omitempty"`
 	// Version is the etcd version that will run on the data, or empty.
 	Version string `json:"version,omitempty"`
-	// Avoid names stored snapshots that are damaged, or are being deleted.
+	// Avoid names stored snapshots that are damaged, may have wrong values, or are being deleted.
 	Avoid []string `json:"avoid,omitempty"`
 }
 

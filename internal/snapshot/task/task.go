@@ -58,6 +58,8 @@ type Task struct {
 	InitialAuth v1alpha2.RootLogin `json:"initialAuth,omitempty"`
 	// RemovedUsers are deleted from a snapshot with AccessRoot. They stay in MemberData, or etcd would reject their writes on WAL replay.
 	RemovedUsers []string `json:"removedUsers,omitempty"`
+	// AcceptsCorrupt lets Fetch copy the data of a member for which etcd has raised CORRUPT. A user has named that data.
+	AcceptsCorrupt bool `json:"acceptsCorrupt,omitempty"`
 	// Upload is the name of the file that a user uploads for Fetch. Then Location is empty.
 	Upload string `json:"upload,omitempty"`
 	// FromSender means that Fetch gets the data of Location from the Sender in the file SenderPath.

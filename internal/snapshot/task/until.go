@@ -10,6 +10,8 @@ type Until struct {
 	AtLeast int64 `json:"atLeast,omitempty"`
 	// CurrentTimeline is the current timeline of a cluster that is restored in place.
 	CurrentTimeline string `json:"own,omitempty"`
+	// Avoid is that of Reader.
+	Avoid []string `json:"avoid,omitempty"`
 	// RevisionBump is added to the archive's highest revision to get the cluster's first revision. 0 keeps the revisions.
 	RevisionBump int64 `json:"revisionBump,omitempty"`
 	// MinRevisionFromClock also raises the first revision to a minimum derived from the time at which the download ends (revision.Floor). Two

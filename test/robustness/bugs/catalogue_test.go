@@ -8,6 +8,8 @@ var (
 	scripted    = []string{"./internal/plan/", "-run=TestScenarios"}
 	storms      = []string{"./test/simulation/", "-run=TestRandomHistories/storm", "-failfast"}
 	memberSteps = []string{"./internal/plan/provision/", "-run=TestMemberDecisionsAreSafe"}
+
+	clumsyRecoveries = []string{"-exec=env HISTORIES=20 SIMULATION_SEED=1", "./test/simulation/", "-run=TestRandomHistories/copies", "-failfast"}
 )
 
 // simulation runs one scenario with a fault at every write.
@@ -64,8 +66,10 @@ var bugs = []bug{
 	{
 		name:   "confirm-unseen",
 		breaks: "A removal is confirmed although etcd's member list was not read. The Pod and the volume of a voter are deleted.",
-		edits: []edit{{planner + "member_remove.go",
-			`!m.RemovalConfirmed() && c.HasMemberList && m.Role == Unlisted`, `!m.RemovalConfirmed() && m.Role == Unlisted`}},
+		edits: []edit{
+			{planner + "member_remove.go", `!m.RemovalConfirmed() && c.HasMemberList && m.Role == Unlisted`, `!m.RemovalConfirmed() && m.Role == Unlisted`},
+			{planner + "copies.go", `othersServe := c.HasMemberList && m.Role`, `othersServe := m.Role`},
+		},
 		suite: unsafeSteps, caughtBy: "internal/plan: no step is unsafe in any cluster",
 		message: `(?m)^\s*--- FAIL: .*`,
 	},
@@ -122,7 +126,7 @@ var bugs = []bug{
 	{
 		name:   "volume-not-kept",
 		breaks: "The volume of a replaced member is deleted immediately instead of being set aside.",
-		edits:  []edit{{planner + "provision/next.go", "case p.KeepVolume:", "case p.KeepVolume && false:"}},
+		edits:  []edit{{planner + "provision/next.go", "case p.KeepVolume,", "case p.KeepVolume && false,"}},
 		suite:  memberSteps, caughtBy: "internal/plan: steps for a member in every state",
 		message: `not true that a volume that is to be kept is not deleted`,
 	},
@@ -172,7 +176,7 @@ var bugs = []bug{
 	{
 		name: "volume-not-kept, deployed", deployed: true,
 		breaks: "The volume of a replaced member is deleted immediately instead of being set aside.",
-		edits:  []edit{{planner + "provision/next.go", "case p.KeepVolume:", "case p.KeepVolume && false:"}},
+		edits:  []edit{{planner + "provision/next.go", "case p.KeepVolume,", "case p.KeepVolume && false,"}},
 		suite:  testbed("TestVolumeOfAReplacedMemberStaysUntilTheReplacementVotes"), caughtBy: "testbed: the volume is set aside",
 		message: `(?m)^\s*--- FAIL: .*`,
 	},
@@ -232,6 +236,20 @@ var bugs = []bug{
 		edits:  []edit{{planner + "remediation.go", `if a.Step == "" || last.HasFailed() {`, "if true {"}},
 		suite:  storms, caughtBy: "test/simulation: a property of random histories",
 		message: `a remedy repeats without an effect.*`,
+	},
+	{
+		name:   "newest-copy-deleted",
+		breaks: "A prepared volume is deleted as a leftover, although its original is lost.",
+		edits:  []edit{{planner + "copies.go", "!c.servesSoundData() && !c.isSuperseded(name)", "false"}},
+		suite:  clumsyRecoveries, caughtBy: "test/simulation: the watchdog in random histories",
+		message: `PVC .* is deleted, and was the newest copy.*`,
+	},
+	{
+		name:   "wrong-data-copied",
+		breaks: "A recovery uses the volume of a member that a majority has outvoted.",
+		edits:  []edit{{planner + "copies.go", "return s.IsSound() || (isChosen", "return true || (isChosen"}},
+		suite:  clumsyRecoveries, caughtBy: "test/simulation: the watchdog in random histories",
+		message: `.* votes with data that is known to be wrong`,
 	},
 }
 

@@ -3718,6 +3718,11 @@ spec:
                 description: Consistency is the result of the last comparison of the
                   members' data.
                 properties:
+                  agreedAt:
+                    description: AgreedAt is when the last comparison began in which
+                      all voters held the same data.
+                    format: date-time
+                    type: string
                   checkedAt:
                     description: CheckedAt is when the comparison began.
                     format: date-time
@@ -4576,6 +4581,10 @@ spec:
                           acknowledged write. Otherwise, writes since writtenAt may
                           be missing.
                         type: boolean
+                      group:
+                        description: Group names the members that had the same data,
+                          if that is disputed or wrong.
+                        type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
                         type: string
@@ -4591,6 +4600,10 @@ spec:
                           is known to contain.
                         format: int64
                         type: integer
+                      trust:
+                        description: Trust says whether the data is known to be right
+                          or wrong. It is unset if the data is unverified.
+                        type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
                           write. It is unset if that is unknown.
@@ -4641,6 +4654,10 @@ spec:
                             every acknowledged write. Otherwise, writes since writtenAt
                             may be missing.
                           type: boolean
+                        group:
+                          description: Group names the members that had the same data,
+                            if that is disputed or wrong.
+                          type: string
                         kind:
                           description: Kind is Volume, Snapshot, Archive or Member.
                           type: string
@@ -4656,6 +4673,10 @@ spec:
                             is known to contain.
                           format: int64
                           type: integer
+                        trust:
+                          description: Trust says whether the data is known to be
+                            right or wrong. It is unset if the data is unverified.
+                          type: string
                         writtenAt:
                           description: WrittenAt is when the copy last had every acknowledged
                             write. It is unset if that is unknown.
@@ -4779,6 +4800,10 @@ spec:
                           acknowledged write. Otherwise, writes since writtenAt may
                           be missing.
                         type: boolean
+                      group:
+                        description: Group names the members that had the same data,
+                          if that is disputed or wrong.
+                        type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
                         type: string
@@ -4794,6 +4819,10 @@ spec:
                           is known to contain.
                         format: int64
                         type: integer
+                      trust:
+                        description: Trust says whether the data is known to be right
+                          or wrong. It is unset if the data is unverified.
+                        type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
                           write. It is unset if that is unknown.
@@ -4842,6 +4871,10 @@ spec:
                           acknowledged write. Otherwise, writes since writtenAt may
                           be missing.
                         type: boolean
+                      group:
+                        description: Group names the members that had the same data,
+                          if that is disputed or wrong.
+                        type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
                         type: string
@@ -4857,6 +4890,10 @@ spec:
                           is known to contain.
                         format: int64
                         type: integer
+                      trust:
+                        description: Trust says whether the data is known to be right
+                          or wrong. It is unset if the data is unverified.
+                        type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
                           write. It is unset if that is unknown.
@@ -5119,6 +5156,11 @@ spec:
                         - sizeBytes
                         - uri
                         type: object
+                      avoid:
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
                       memberData:
                         type: boolean
                       minRevision:
@@ -5483,10 +5525,6 @@ spec:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
-                  reused:
-                    description: Reused is true if new members take over these volumes,
-                      because no others are available.
-                    type: boolean
                 required:
                 - names
                 type: object
@@ -7199,7 +7237,9 @@ spec:
             && has(oldSelf.status.standby) && !has(oldSelf.status.standby.reached))
             || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions)
             && oldSelf.status.conditions.exists(c, c.reason in [''ClusterFromBackup'',
-            ''VolumesFromBackup'', ''VolumesRetained''])'
+            ''VolumesFromBackup'', ''VolumesRetained'']) || has(oldSelf.status.recovery)
+            && oldSelf.status.recovery.request.token.startsWith(''restore-initial-'')
+            && oldSelf.status.recovery.phase in [''Checking'', ''Stopping'']'
         - fieldPath: .spec.headlessService
           message: headlessService must not be the name of the client Service
           optionalOldSelf: true

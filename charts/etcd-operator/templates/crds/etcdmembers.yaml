@@ -1747,6 +1747,14 @@ spec:
                     - sizeBytes
                     - uri
                     type: object
+                  avoid:
+                    description: Avoid names snapshots of the archive that are damaged
+                      or may have wrong values. The restore replays from an older
+                      one, if it can.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   memberData:
                     description: MemberData is true if source is the data directory
                       of a former member, not a snapshot.

@@ -37,9 +37,9 @@ type keyRestore struct {
 // archivedState is the state of the selected keys at the restore point.
 type archivedState struct {
 	archive.Plan
-	keys        []archive.KeyValue // sorted
-	ttls        map[int64]int64    // by lease
-	plainNotice string             // a warning about unencrypted objects, or ""
+	keys    []archive.KeyValue // sorted
+	ttls    map[int64]int64    // by lease
+	notices []string           // warnings about the objects that were read
 }
 
 func (r *keyRestore) run(ctx context.Context, name string) (err error) {
@@ -62,6 +62,7 @@ func (r *keyRestore) run(ctx context.Context, name string) (err error) {
 	}
 	defer release()
 	a.MaxBytes = task.MaxBytesFor(resource.Quota(resource.OptionsOf(cluster), resource.NewVolumeSize(cluster)))
+	a.Reader.Avoid = BasesToAvoid(ctx, r.Session, r.namespace, r.at)
 	if r.archived, err = r.readArchived(ctx, a, target); err != nil {
 		return err
 	}
@@ -161,7 +162,7 @@ func (r *keyRestore) readArchived(ctx context.Context, a archive.Archive, t arch
 	}
 	keys, leases, err := a.ReadPrefix(ctx, plan, base, []byte(r.keys.prefix))
 	keys = slices.DeleteFunc(keys, func(kv archive.KeyValue) bool { return !r.keys.has(kv.Key) })
-	p := archivedState{plan, keys, map[int64]int64{}, PlainNotice(a, plan)}
+	p := archivedState{plan, keys, map[int64]int64{}, []string{WrongBaseNotice(a, plan), PlainNotice(a, plan)}}
 	for _, l := range leases {
 		p.ttls[l.ID] = l.TTL
 	}

@@ -52,8 +52,10 @@ func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
 	for _, end := range r.archived.PassedOver {
 		all = append(all, IgnoredTimelineText(end))
 	}
-	if r.archived.plainNotice != "" {
-		all = append(all, r.archived.plainNotice)
+	for _, notice := range r.archived.notices {
+		if notice != "" {
+			all = append(all, notice)
+		}
 	}
 	if r.quotaProblem != "" {
 		all = append(all, r.quotaProblem)

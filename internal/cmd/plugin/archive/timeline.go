@@ -4,19 +4,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -86,23 +85,26 @@ func (s *source) reader(ctx context.Context) (r task.Reader) {
 	r.RefusesPlain = s.at.RequireEncryption
 	if s.cluster != nil {
 		r.Version = resource.WantedVersion(resource.WithoutFailedSettings(s.cluster))
-		r.Avoid = s.damagedSnapshots(ctx)
+		r.Avoid = BasesToAvoid(ctx, s.Session, s.namespace, s.at)
 	}
 	return r
 }
 
-// damagedSnapshots returns the stored names of the snapshots that have failed their verification.
-func (s *source) damagedSnapshots(ctx context.Context) (names []string) {
+// BasesToAvoid returns the snapshots of an archive that a restore should not begin with, as far as the user may read them.
+func BasesToAvoid(ctx context.Context, s *cli.Session, namespace string, at v1alpha2.SnapshotLocation) []string {
 	var all v1alpha2.EtcdSnapshotList
-	if kube, err := s.Kubernetes(); err != nil || kube.List(ctx, &all, client.InNamespace(s.namespace)) != nil {
+	if kube, err := s.Kubernetes(); err != nil || kube.List(ctx, &all, client.InNamespace(namespace)) != nil {
 		return nil
 	}
-	for _, o := range all.Items {
-		if meta.IsStatusConditionFalse(o.Status.Conditions, v1alpha2.ConditionVerified) && task.SameLocation(o.Spec.Destination, s.at) {
-			names = append(names, path.Base(task.KeyOf(task.LocationOf(&o))))
-		}
+	return inventory.BasesToAvoid(all.Items, at)
+}
+
+// WrongBaseNotice returns a warning if only a snapshot that the reader avoids leads to the point of p. Otherwise it returns "".
+func WrongBaseNotice(a archive.Archive, p archive.Plan) string {
+	if !slices.Contains(a.Reader.Avoid, p.Base.Snapshot.Name) {
+		return ""
 	}
-	return names
+	return "only the snapshot " + p.Base.Snapshot.Name + " leads to this point, and its values may be wrong: see kubectl etcd snapshot list"
 }
 
 // The characters of the drawing.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -37,6 +39,8 @@ type Snapshot struct {
 	URI      string                     `json:"uri"`
 	Endpoint string                     `json:"endpoint,omitempty"`
 	Artifact *v1alpha2.SnapshotArtifact `json:"artifact,omitempty"`
+	// Doubt says why the data may be wrong. The operator never chooses such a snapshot.
+	Doubt string `json:"doubt,omitempty"`
 	// Verified is the result of verifications: True, False or Unknown. It is empty if there was none.
 	Verified string `json:"verified,omitempty"`
 	// Verification is the last verification. VerificationPending is true if one is requested or running, and VerificationActivity is its
@@ -102,6 +106,7 @@ func SnapshotOf(s *v1alpha2.EtcdSnapshot) Snapshot {
 	ready := conditionOf(s, v1alpha2.ConditionReady)
 	out.Reason = ready.Reason
 	out.Message = ready.Message
+	out.Doubt = inventory.RecordedMark(s).Explain()
 	out.Verified = string(conditionOf(s, v1alpha2.ConditionVerified).Status)
 	out.VerificationActivity = conditionOf(s, v1alpha2.ConditionDrilling).Message
 	request := s.Annotations[v1alpha2.AnnotationVerify]

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
+
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
@@ -121,12 +123,17 @@ func SaveToFile(ctx context.Context, s *cli.Session, o *remote.Observation, from
 	}
 	ctx, abort := context.WithCancelCause(ctx) // closes the stream
 	defer abort(nil)
+	marks := o.State.Marks()
+	from, _ = inventory.BestOf(marks, from, func(m *observe.Member) string { return m.Object.Name })
 	var refusals []error
 	for _, m := range from {
 		data, size, err := s.Stream(ctx, m.Probe.Client)
 		if err != nil {
 			refusals = append(refusals, fmt.Errorf("request a snapshot from %s: %w", m.Object.Name, err))
 			continue
+		}
+		if why := marks[m.Object.Name].Explain(); why != "" {
+			_, _ = fmt.Fprintf(s.ErrOut, "Warning: %s may have wrong values: %s.\n", m.Object.Name, why)
 		}
 		go watchFreeSpace(ctx, s, m, quotaOf(o, m.Object.Name), abort)
 		return writeFile(ctx, s, m.Object.Name, data, size, file, force)

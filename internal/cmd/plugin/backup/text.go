@@ -132,6 +132,9 @@ func verificationCell(s Snapshot, now time.Time) (string, ui.Paint) {
 	if s.VerificationPending {
 		return "running", ui.Yellow
 	}
+	if s.Doubt != "" {
+		return "MAY BE WRONG", ui.Red
+	}
 	when := ""
 	if v := s.Verification; v != nil && v.Outcome != v1alpha2.VerificationInconclusive {
 		when = " " + agoText(v.CompletedAt, now)
@@ -192,6 +195,9 @@ func (s Snapshot) Text(p ui.Page, now time.Time) string {
 	}
 	if s.LastProblem != "" {
 		out.WriteString(p.Field("Problem", s.LastProblem, ui.Yellow))
+	}
+	if s.Doubt != "" {
+		out.WriteString(p.Field("Warning", "its values may be wrong: "+s.Doubt, ui.Red))
 	}
 	if s.Artifact != nil {
 		out.WriteString(p.Field("Verified", verificationText(s, now), verificationPaint(s, now)))

@@ -66,11 +66,6 @@ func (f *pointFlags) target(now time.Time) (archive.Target, error) {
 	return target, err
 }
 
-func (r *restoreOptions) usesArchive() bool {
-	isPrefix := backup.IsLocation(r.from) && strings.HasSuffix(r.from, "/") && !strings.HasPrefix(r.from, "pvc:")
-	return isPrefix || r.point != pointFlags{}
-}
-
 // archiveSource returns the point to restore. If the bucket can be read from this machine, it also sets r.archived.
 func (r *restoreOptions) archiveSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	target, err := r.point.target(r.Clock.Now())
@@ -134,6 +129,7 @@ func (r *restoreOptions) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 		from.Reader.Version = resource.WantedVersion(named)
 	}
 	from.Reader.Version = cmp.Or(r.version, from.Reader.Version)
+	from.Reader.Avoid = pluginarchive.BasesToAvoid(ctx, r.Session, r.cluster.Namespace, at)
 	found, err := from.Resolve(ctx, target)
 	if err == nil {
 		found.Record.Spec, err = from.SpecAt(ctx, found)
@@ -150,6 +146,9 @@ func (r *restoreOptions) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 	r.archived = &archivedPoint{Plan: found}
 	if notice := pluginarchive.PlainNotice(from, found); notice != "" {
 		r.note("%s; --require-encryption refuses it", notice)
+	}
+	if notice := pluginarchive.WrongBaseNotice(from, found); notice != "" {
+		r.note("%s", notice)
 	}
 	timelines, err := from.TimelinesFor(ctx, found.Timeline)
 	for _, o := range timelines {
@@ -284,8 +283,8 @@ func (r *restoreOptions) useArchive(ctx context.Context, preview *recoveryPrevie
 	}
 	preview.request.Source = from.Source
 	preview.request.Until = from.Until
-	preview.notes = r.notes
-	preview.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInArchive}
+	listed := cmp.Or(preview.findCopy(r.from), &v1alpha2.RecoveryData{})
+	preview.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInArchive, Trust: listed.Trust, Group: listed.Group}
 	if p := r.archived; p != nil {
 		preview.data.ClusterID = p.Timeline
 		preview.data.Revision = p.Revision

@@ -68,7 +68,7 @@ example after a backup tool has recreated it, keeps its spec and bootstraps from
 	flags := cmd.Flags()
 	flags.BoolVar(&r.inPlace, "in-place", false, "Replace the data of an existing cluster")
 	flags.StringVar(&r.from, "from", "", "Data to restore: an EtcdSnapshot or a location (s3://, az://, gs://, pvc://); "+
-		"without --in-place also ./file, volumes or volume/PVC; with it also previous or present")
+		"also volume/PVC; without --in-place also ./file or volumes; with it also previous or present")
 	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster whose spec is copied (default: the one that the snapshot was taken from)")
 	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
 	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")

@@ -5,25 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
+
+	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/plan"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
-
-// isFile reports whether --from names a file on this machine, and neither an EtcdSnapshot nor a location in a store.
-func isFile(from string) bool {
-	return !backup.IsLocation(from) && (filepath.IsAbs(from) || strings.HasPrefix(from, "./") || strings.HasPrefix(from, "../") ||
-		slices.Contains([]string{".db", ".zst", ".gz", ".tgz", ".tar", ".bz2", ".zip", ".xz"}, filepath.Ext(from)))
-}
 
 // hintAtFile adds a hint to the error about an EtcdSnapshot if a file has its name. The snapshots of k3s and RKE2 have no extension.
 func hintAtFile(err error, from string) error {
@@ -56,6 +49,19 @@ func (r *restoreOptions) specForFile(ctx context.Context) error {
 	}
 	r.cluster.Spec.Version = r.versionFor(ctx, r.file.ClusterVersion)
 	upload.SizeCluster(&r.cluster.Spec, r.file.DatabaseBytes)
+	return nil
+}
+
+// checkFileFits refuses a file that c could not write to. The agent would refuse it too, but only after the upload.
+func (r *restoreOptions) checkFileFits(c *v1alpha2.EtcdCluster) error {
+	if r.file == nil {
+		return nil
+	}
+	quota := resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c))
+	if !plan.FitsQuota(r.file.DatabaseBytes, quota) {
+		return fmt.Errorf("%s has a database of %s, including its free pages, which is too much for a quota of %s: raise storage.size and "+
+			"options.quotaBackendBytes", r.from, bytesize.Format(r.file.DatabaseBytes), bytesize.Format(quota))
+	}
 	return nil
 }
 

@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -22,12 +20,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// These values of --from stand for volumes instead of a snapshot.
-const (
-	previousData = "previous" // the data that the last recovery has replaced
-	presentData  = "present"  // the data of the current members
-)
-
 // beforeRestore is the infix in the name of a safety snapshot, as in demo-before-restore-20261121-020000.
 const beforeRestore = "-before-restore-"
 
@@ -39,7 +31,7 @@ func (r *restoreOptions) checkFlags() error {
 		return errors.New("--like and --version are for new clusters: with --in-place, the cluster keeps its spec")
 	case r.confirmation.cancel && r.point != pointFlags{}:
 		return errors.New("--cancel applies to whichever request is active: remove --until, --until-revision and --timeline")
-	case r.from == "" && !r.confirmation.cancel && !r.usesArchive():
+	case r.from == "" && !r.confirmation.cancel && r.point == pointFlags{}:
 		return errors.New(`required flag(s) "from" not set`)
 	}
 	return r.confirmation.check(r.from)
@@ -127,7 +119,7 @@ func (preview *recoveryPreview) noteUnfinishedRequest() (replaces bool, err erro
 	return true, nil
 }
 
-func (r *restoreOptions) previewInPlace(ctx context.Context, c *v1alpha2.EtcdCluster) (preview *recoveryPreview, err error) {
+func (r *restoreOptions) previewInPlace(ctx context.Context, c *v1alpha2.EtcdCluster) (*recoveryPreview, error) {
 	if resource.IsStandby(c) {
 		return nil, fmt.Errorf("%s is a standby: promote it first, or restore into a new cluster", c.Name)
 	}
@@ -135,49 +127,49 @@ func (r *restoreOptions) previewInPlace(ctx context.Context, c *v1alpha2.EtcdClu
 	if isInSpec(c, resource.RecoveryToken(resource.RestoreToken, c.UID, number)) {
 		number++
 	}
-	preview = newPreview(c, r.confirmation.addTo(v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, c.UID, number)}))
-	switch {
-	case r.usesArchive():
-		err = r.useArchive(ctx, preview)
-	case r.from == previousData:
-		err = r.usePreviousData(ctx, preview)
-	case r.from == presentData:
-		err = r.usePresentData(ctx, preview)
-	default:
-		err = r.useSnapshot(ctx, preview)
-	}
-	if err != nil {
+	preview := newPreview(c, r.confirmation.addTo(v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, c.UID, number)}))
+	if err := r.useSource(ctx, preview); err != nil {
 		return nil, err
 	}
 	if preview.request.Volumes == nil {
-		r.notes = preview.notes
 		r.noteMissingProtection(c, c.Name)
 		preview.notes = r.notes
 	}
 	from := "--from " + ui.ShellWord(r.from)
-	switch {
-	case r.usesArchive():
+	switch r.kind {
+	case fromArchive:
 		from = sourceFlags(*preview.request.Source, preview.request.Until)
-	case backup.IsLocation(r.from):
+	case fromLocation:
 		from = backup.FlagsFor(*preview.request.Source)
 		preview.notes = append(preview.notes, "this location was not read yet. The operator reads it before any member stops")
-	case r.from == previousData: // pin the volume, because each restore changes what "previous" refers to
+	case fromPrevious: // pin the volume, because each restore changes what "previous" refers to
 		from += " --expect " + preview.request.Volumes[0]
+	default:
 	}
 	preview.nextCommand = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.confirmation.text())
 	r.listOtherSnapshots(ctx, preview)
 	return preview, nil
 }
 
-// useSnapshot makes the snapshot in --from the source of the recovery. If it is unusable, preview.data.Problem says why.
-func (r *restoreOptions) useSnapshot(ctx context.Context, preview *recoveryPreview) error {
-	if isFile(r.from) {
-		return errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to a bucket or a " +
+// useSource makes the data in --from the source of a recovery.
+func (r *restoreOptions) useSource(ctx context.Context, preview *recoveryPreview) (err error) {
+	switch r.kind {
+	case fromArchive:
+		err = r.useArchive(ctx, preview)
+	case fromSnapshot, fromLocation:
+		err = r.useSnapshot(ctx, preview)
+	case fromVolumes, fromPrevious, fromPresent:
+		err = r.useOwnVolumes(ctx, preview)
+	case fromFile:
+		err = errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to a bucket or a " +
 			"PersistentVolumeClaim, and name that location in --from")
 	}
-	if r.usesVolumes(ctx) {
-		return errors.New("retained volumes cannot be restored in place: restore them into a new cluster, or use --from previous")
-	}
+	preview.notes = r.notes
+	return err
+}
+
+// useSnapshot makes the snapshot in --from the source of the recovery. If it is unusable, preview.data.Problem says why.
+func (r *restoreOptions) useSnapshot(ctx context.Context, preview *recoveryPreview) error {
 	from, err := r.restoreSource(ctx)
 	preview.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInSnapshot}
 	if r.snapshot != nil {
@@ -186,7 +178,6 @@ func (r *restoreOptions) useSnapshot(ctx context.Context, preview *recoveryPrevi
 			r.note("to use it anyway: kubectl etcd restore %s --in-place %s", preview.cluster.Name, backup.FlagsFor(task.LocationOf(r.snapshot)))
 		}
 	}
-	preview.notes = r.notes
 	if preview.data.Problem != "" {
 		return nil
 	}
@@ -236,66 +227,12 @@ func (r *restoreOptions) listOtherSnapshots(ctx context.Context, preview *recove
 	}
 }
 
-// usePreviousData makes the data that the last recovery has replaced the source of this one.
-func (r *restoreOptions) usePreviousData(ctx context.Context, preview *recoveryPreview) error {
-	c := preview.cluster
-	var pvcs corev1.PersistentVolumeClaimList
-	err := r.kube.List(ctx, &pvcs, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelClusterUID: string(c.UID)})
-	if err != nil {
-		return fmt.Errorf("list PersistentVolumeClaims: %w", err)
-	}
-	names, before := resource.PreviousData(pvcs.Items)
-	switch {
-	case len(names) == 0 && isInMemory(c):
-		return fmt.Errorf("%[1]s has no previous data, because its members are in memory: look for a snapshot %[1]s%[2]sNUMBER with: "+
-			"kubectl etcd snapshot list %[1]s", c.Name, beforeRestore)
-	case len(names) == 0:
-		return fmt.Errorf("%s has no previous data: it was never recovered or restored in place, or the old volumes were "+
-			"deleted after storage.replacedVolumeTTLSeconds", c.Name)
-	}
-	preview.useVolumes("the data from before "+ui.Time(before), names)
-	preview.loss = previousLoss
-	return nil
-}
-
-// usePresentData makes the volumes of the current voters the source of the recovery.
-func (r *restoreOptions) usePresentData(ctx context.Context, preview *recoveryPreview) error {
-	c := preview.cluster
-	if isInMemory(c) {
-		return fmt.Errorf("--from present needs volumes, but the members of %s are in memory: restore a snapshot instead", c.Name)
-	}
-	var members v1alpha2.EtcdMemberList
-	if err := r.kube.List(ctx, &members, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name}); err != nil {
-		return fmt.Errorf("list EtcdMembers: %w", err)
-	}
-	var names []string
-	for i := range members.Items {
-		if m := &members.Items[i]; m.Status.IsVoter {
-			names = append(names, resource.PVCNameOf(m))
-		}
-	}
-	if len(names) == 0 {
-		return fmt.Errorf("--from present needs the data of a voter, but %s has no voter", c.Name)
-	}
-	preview.useVolumes("the current data", names)
-	if c.Status.QuorumLoss == nil {
-		preview.loss = "none, if the operator can read a majority of these volumes"
-	}
-	preview.notes = append(preview.notes, "the root password is reset to the one that the operator knows")
-	return nil
-}
-
-func (preview *recoveryPreview) useVolumes(what string, names []string) {
-	preview.request.Volumes = names
-	preview.data = &v1alpha2.RecoveryData{Name: what + ", on " + strings.Join(names, ", ")}
-}
-
 // planSafetySnapshot returns the safety snapshot to take before the data is replaced, because the old PVCs are retained only for a while.
 // It returns nil if none is needed or possible. For an in-memory cluster, the operator takes the snapshot.
 func (r *restoreOptions) planSafetySnapshot(ctx context.Context, preview *recoveryPreview) *v1alpha2.EtcdSnapshot {
 	const none = ". No snapshot is taken first, because "
 	c := preview.cluster
-	if r.from == presentData || isInMemory(c) {
+	if r.kind == fromPresent || isInMemory(c) {
 		return nil
 	}
 	if !isAvailable(c) {

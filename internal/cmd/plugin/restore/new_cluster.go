@@ -1,11 +1,14 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/inventory"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -36,6 +39,7 @@ type restoreOptions struct {
 	backup.LocationFlags
 	kube              client.Client
 	from, likeCluster string
+	kind              sourceKind
 	version           string
 	apply, inPlace    bool
 	yes               bool
@@ -61,6 +65,7 @@ type restoreOptions struct {
 }
 
 func (r *restoreOptions) run(ctx context.Context) error {
+	r.readFrom(ctx)
 	restore, err := r.restoreSource(ctx)
 	if err != nil {
 		return err
@@ -88,7 +93,7 @@ func (r *restoreOptions) run(ctx context.Context) error {
 	if r.version != "" {
 		r.cluster.Spec.Version = r.version
 	}
-	if err := r.checkVersion(); err != nil {
+	if err := cmp.Or(r.checkVersion(), r.checkFileFits(r.cluster)); err != nil {
 		return err
 	}
 	if err := r.reviewRetained(ctx); err != nil {
@@ -159,14 +164,14 @@ func (r *restoreOptions) adviseForExisting() string {
 	if r.point.standby {
 		return "a cluster cannot become a standby, so delete it first, or use another name"
 	}
-	if isFile(r.from) {
+	if r.kind == fromFile {
 		return "use another name, because a file can only be restored into a new cluster"
 	}
 	if r.volumes != nil {
 		return "it is not waiting for initial data, so use another name, with --from " + volumePrefix + strings.Join(pvcNames(r.volumes), ",")
 	}
 	from := "--from " + ui.ShellWord(r.from)
-	if backup.IsLocation(r.from) {
+	if r.kind == fromLocation || r.kind == fromArchive {
 		from = sourceFlags(*r.cluster.Spec.Bootstrap.Restore.Source, r.cluster.Spec.Bootstrap.Restore.Until)
 	}
 	return fmt.Sprintf("to replace its data, use: kubectl etcd restore %s --in-place %s; to keep it, restore into a cluster with "+
@@ -187,10 +192,10 @@ func (r *restoreOptions) finish(ctx context.Context) error {
 // restoreSource returns the snapshot to start from. An EtcdCluster cannot refer to an EtcdSnapshot in another
 // namespace, so in that case it returns the bucket and key of the snapshot.
 func (r *restoreOptions) restoreSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
-	if r.usesArchive() {
+	if r.kind == fromArchive {
 		return r.archiveSource(ctx)
 	}
-	if backup.IsLocation(r.from) {
+	if r.kind == fromLocation {
 		return r.namedLocation()
 	}
 	if r.RequiresEncryption() {
@@ -199,23 +204,19 @@ func (r *restoreOptions) restoreSource(ctx context.Context) (*v1alpha2.RestoreSp
 	if unused := r.CheckUnused(); unused != nil { // only a note, for compatibility: the first release ignored these flags
 		r.note("%s", unused)
 	}
-	if isFile(r.from) {
+	if r.kind == fromFile {
 		return r.describeFile()
 	}
-	if r.usesVolumes(ctx) {
+	if r.kind == fromVolumes {
 		return r.volumeSource(ctx)
 	}
 	return r.snapshotSource(ctx)
 }
 
 func (r *restoreOptions) snapshotSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
-	namespace, name, elsewhere := strings.Cut(r.from, "/")
-	if !elsewhere {
-		namespace = r.cluster.Namespace
-		name = r.from
-	}
+	key := r.snapshotKey()
 	var err error
-	if r.snapshot, err = backup.GetSnapshot(ctx, r.kube, types.NamespacedName{Namespace: namespace, Name: name}); err != nil {
+	if r.snapshot, err = backup.GetSnapshot(ctx, r.kube, key); err != nil {
 		return nil, hintAtVolumes(hintAtFile(err, r.from), r.from)
 	}
 	s := backup.SnapshotOf(r.snapshot)
@@ -229,10 +230,13 @@ func (r *restoreOptions) snapshotSource(ctx context.Context) (*v1alpha2.RestoreS
 		r.note("%s has %s at revision %s of %s, taken %s", s.Name, bytesize.Format(s.Artifact.SizeBytes), ui.Number(s.Artifact.Revision),
 			s.Cluster, ui.Time(endOf(s)))
 	}
-	if namespace == r.cluster.Namespace {
-		return &v1alpha2.RestoreSpec{SnapshotRef: &corev1.LocalObjectReference{Name: name}}, nil
+	if !r.inPlace { // a preview has its own warning
+		r.warnOfWrongData(key.Name, inventory.RecordedMark(r.snapshot))
 	}
-	return r.otherNamespaceLocation(namespace)
+	if key.Namespace == r.cluster.Namespace {
+		return &v1alpha2.RestoreSpec{SnapshotRef: &corev1.LocalObjectReference{Name: key.Name}}, nil
+	}
+	return r.otherNamespaceLocation(key.Namespace)
 }
 
 // namedLocation returns the location that a URI names.
@@ -360,7 +364,7 @@ func (r *restoreOptions) noteSecrets(model *v1alpha2.EtcdCluster) {
 			r.note("Secret %s must have a certificate that covers *.%s.%s.svc", secret, resource.HeadlessServiceOf(r.cluster), r.cluster.Namespace)
 		}
 	}
-	keepsRoot := !r.usesArchive() && r.volumes == nil
+	keepsRoot := r.kind != fromArchive && r.kind != fromVolumes
 	if resource.RootLoginOf(model) == v1alpha2.RootWithPassword && keepsRoot {
 		r.note("users and passwords come from the snapshot: Secret %s must have the password that root had then",
 			model.Spec.Auth.RootCredentialsSecretRef.Name)

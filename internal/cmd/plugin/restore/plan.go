@@ -131,6 +131,9 @@ func (preview *recoveryPreview) text(p ui.Page) string {
 		out += p.Field("Source", copyText(data), ui.Red)
 	default:
 		out += p.Field("Source", dataText(data), ui.Plain) + p.Field("Loss", cmp.Or(preview.loss, lossText(data, nil)), ui.Plain)
+		if !markOf(data).IsSound() {
+			out += p.Field("Warning", wrongDataWarning(data.Name, markOf(data)), ui.Red)
+		}
 		if warning := preview.newerDataWarning(); warning != "" {
 			out += p.Field("Warning", warning, ui.Yellow)
 		}
@@ -161,10 +164,22 @@ func (preview *recoveryPreview) preparationText(p ui.Page) string {
 	return p.Field("Prepared", preparationWords[loss.Preparation.State]+": "+loss.Preparation.Message, ui.Plain)
 }
 
+// wrongCopy returns a copy that a recovery uses only if a user names it, or "".
+func (preview *recoveryPreview) wrongCopy() string {
+	for _, data := range preview.copies {
+		if data.Problem == "" && data.Kind != v1alpha2.DataInMember && !markOf(&data).IsSound() {
+			return data.Name
+		}
+	}
+	return ""
+}
+
 func (preview *recoveryPreview) noSourceText() string {
 	switch {
 	case preview.cluster.Status.QuorumLoss == nil:
 		return "the operator has not chosen one yet"
+	case preview.wrongCopy() != "":
+		return "none: no copy is known to have the right data"
 	case len(preview.copies) > 0:
 		return "none: no copy of the data can be used now"
 	case len(preview.survivors()) > 0:
@@ -232,6 +247,9 @@ func (preview *recoveryPreview) nextText(p ui.Page) string {
 	case preview.needsForce() && len(preview.request.NodesOff) == 0:
 		return p.Field("Next", "repair the members: the cluster serves again as soon as a majority runs, so the operator refuses this plan. "+
 			"If their nodes will not come back, delete these nodes, or name them with --node-off. To abandon the members, add --force", ui.Bold)
+	case preview.data == nil && !preview.alreadyRequested && preview.wrongCopy() != "":
+		advice = "find out which copy has the right data, and name it, as in:"
+		command = "kubectl etcd recover " + c.Name + " --from " + ui.ShellWord(preview.wrongCopy())
 	case preview.data == nil && !preview.alreadyRequested:
 		advice = "name the location of any snapshot:"
 		command = restoreCommandLine(c.Name, "LOCATION")

@@ -44,6 +44,9 @@ func (r *recoverOptions) run(ctx context.Context) error {
 	if c.Status.QuorumLoss == nil && unfinishedRequest(c) == nil {
 		return r.Print(cli.Result{Text: func(p ui.Page) string { return p.ScopeCommands(noLossText(c)) }, Object: c.Status.Recovery}, r.output)
 	}
+	if resource.IsInitialRestore(c) {
+		return fmt.Errorf("%[1]s is new, and is restoring its first data: see kubectl etcd status %[1]s", c.Name)
+	}
 	if resource.IsJoining(c) {
 		return fmt.Errorf(`%s is joining another etcd: start its old members again. If their data is gone, make sure that none can start, `+
 			`and first run: kubectl patch etcdclusters.%s %[1]s -n %[3]s --type=merge -p '{"spec":{"join":null}}'`,
@@ -133,11 +136,11 @@ func (r *recoverOptions) chooseSource(ctx context.Context, preview *recoveryPrev
 		if listed.Kind == v1alpha2.DataInArchive {
 			restore.from, restore.matchesArchive = preview.listedArchive(listed.Name)
 		}
-		if restore.usesArchive() {
+		restore.readFrom(ctx)
+		if restore.kind == fromArchive {
 			restore.point.timeline = listed.ClusterID
-			return restore.useArchive(ctx, preview)
 		}
-		return restore.useSnapshot(ctx, preview)
+		return restore.useSource(ctx, preview)
 	case !preview.uses(r.from):
 		return fmt.Errorf("%s is an in-memory member, and the operator chooses among those itself: remove --from", r.from)
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -72,17 +74,28 @@ func copyText(data *v1alpha2.RecoveryData) string {
 	switch {
 	case data.Problem != "":
 		return dataText(data) + " (unusable: " + data.Problem + ")"
+	case !markOf(data).IsSound():
+		return dataText(data) + " (only if you name it: " + markOf(data).Explain() + ")"
 	case data.WrittenAt != nil:
 		return dataText(data) + ", all writes until " + ui.Time(data.WrittenAt.Time)
 	}
 	return dataText(data)
 }
 
-const previousLoss = "all writes since this data was replaced, and any that it lacked then"
+func markOf(data *v1alpha2.RecoveryData) copies.Mark {
+	return copies.Mark{Trust: copies.Trust(data.Trust), Group: data.Group}
+}
+
+const (
+	previousLoss  = "all writes since this data was replaced, and any that it lacked then"
+	wrongDataLoss = "unknown: values of any age may be wrong or missing"
+)
 
 // lossText says which acknowledged writes may be missing in the data. until is nil while the previous members may still take writes.
 func lossText(data *v1alpha2.RecoveryData, until *metav1.Time) string {
 	switch {
+	case !markOf(data).IsSound():
+		return wrongDataLoss
 	case data.Complete:
 		return "none: this data has every acknowledged write"
 	case data.WrittenAt == nil || until.Before(data.WrittenAt):

@@ -1,44 +1,29 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// These values of --from stand for volumes of a deleted cluster.
-const (
-	allVolumes   = "volumes" // all PVCs of the previous cluster with the same name
-	volumePrefix = "volume/" // followed by comma-separated PVC names
-)
-
-const volumesHelp = `"--from volumes" uses the retained PVCs of a deleted cluster with the same name, and "--from volume/PVC,PVC" those
+const volumesHelp = `"--from volumes" uses the retained PVCs of a deleted cluster with the same name, and "--from volume/PVC,PVC" any
 that you name. The operator copies the one with the newest data, and needs no old password. Members that still run
-after "kubectl delete --cascade=orphan" are stopped first.`
-
-// usesVolumes reports whether --from names volumes. An EtcdSnapshot with the same name takes precedence.
-func (r *restoreOptions) usesVolumes(ctx context.Context) bool {
-	key := client.ObjectKey{Namespace: r.cluster.Namespace, Name: r.from}
-	if name, isNamed := strings.CutPrefix(r.from, volumePrefix); isNamed {
-		key = client.ObjectKey{Namespace: strings.TrimSuffix(volumePrefix, "/"), Name: name}
-	} else if r.from != allVolumes {
-		return false
-	}
-	_, err := backup.GetSnapshot(ctx, r.kube, key)
-	return err != nil
-}
+after "kubectl delete --cascade=orphan" serve until the first new member is ready for their data.`
 
 // hintAtVolumes adds a hint to the error about an EtcdSnapshot if --from probably means volumes.
 func hintAtVolumes(err error, from string) error {
@@ -52,7 +37,7 @@ func hintAtVolumes(err error, from string) error {
 
 func (r *restoreOptions) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	var pvcs corev1.PersistentVolumeClaimList
-	err := r.kube.List(ctx, &pvcs, client.InNamespace(r.cluster.Namespace), client.HasLabels{v1alpha2.LabelMember})
+	err := r.kube.List(ctx, &pvcs, client.InNamespace(r.cluster.Namespace))
 	if err != nil {
 		return nil, fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
@@ -61,20 +46,24 @@ func (r *restoreOptions) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 		return nil, fmt.Errorf("list EtcdMembers: %w", err)
 	}
 	all := slices.DeleteFunc(pvcs.Items, func(c corev1.PersistentVolumeClaim) bool { return c.DeletionTimestamp != nil })
-	if r.from == allVolumes {
-		r.volumes, err = lastVolumes(all, members.Items, r.cluster.Name)
+	if named := r.volumeNames(); named != nil {
+		r.volumes, err = namedVolumes(all, named)
 	} else {
-		r.volumes, err = namedVolumes(all, strings.Split(strings.TrimPrefix(r.from, volumePrefix), ","))
+		r.volumes, err = lastVolumes(all, members.Items, r.cluster.Name)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w\nTo list the volumes, run: kubectl -n %s get pvc -l %s", err, r.cluster.Namespace, v1alpha2.LabelMember)
+		return nil, fmt.Errorf("%w\nTo list the volumes, run: kubectl -n %s get pvc", err, r.cluster.Namespace)
 	}
 	names := pvcNames(r.volumes)
 	r.note("the operator copies the newest data on %s, without modifying the source", strings.Join(names, ", "))
 	if last, _ := lastVolumes(all, members.Items, r.volumes[0].Labels[v1alpha2.LabelCluster]); len(last) > len(names) {
 		r.note("newer writes may be on a PVC that you omitted; the cluster last used %s", strings.Join(pvcNames(last), ", "))
 	}
-	if err := r.checkVolumeUsers(members.Items, names); err != nil {
+	marks := map[string]copies.Mark{}
+	for i := range r.volumes {
+		marks[r.volumes[i].Name] = inventory.RecordedMark(&r.volumes[i])
+	}
+	if err := cmp.Or(r.checkVolumeUsers(members.Items, names), r.reviewMarks(marks)); err != nil {
 		return nil, err
 	}
 	return &v1alpha2.RestoreSpec{Volumes: &names}, r.warnAboutSELinux(ctx)
@@ -146,7 +135,7 @@ func namedVolumes(all []corev1.PersistentVolumeClaim, names []string) (named []c
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(c corev1.PersistentVolumeClaim) bool { return c.Name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("there is no member PVC named %q", name)
+			return nil, fmt.Errorf("there is no PVC named %q", name)
 		}
 		named = append(named, all[i])
 		if all[i].Labels[v1alpha2.LabelClusterUID] != named[0].Labels[v1alpha2.LabelClusterUID] {

@@ -24,10 +24,15 @@ import (
 
 // dispatch chooses the kind of restore. A cluster that waits for its initial data has no data to replace, so --in-place is ignored.
 func (r *restoreOptions) dispatch(ctx context.Context) error {
-	if waiting := r.waitingCluster(ctx); waiting != nil && !r.confirmation.cancel && !r.point.standby {
+	switch waiting := r.waitingCluster(ctx); {
+	case waiting != nil && r.confirmation.cancel && resource.AwaitsInitialRestore(waiting):
+		return fmt.Errorf("%s has no data of its own to go back to: choose other data with --from, or delete the EtcdCluster", waiting.Name)
+	case waiting != nil && !r.confirmation.cancel && !r.point.standby:
+		r.inPlace = false
+		r.readFrom(ctx)
 		return r.bootstrapWaitingCluster(ctx, waiting)
-	}
-	if r.inPlace {
+	case r.inPlace:
+		r.readFrom(ctx)
 		return r.restoreInPlace(ctx)
 	}
 	return r.run(ctx)
@@ -40,7 +45,8 @@ func (r *restoreOptions) waitingCluster(ctx context.Context) *v1alpha2.EtcdClust
 		return nil
 	}
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
-	if ready == nil || !plan.AwaitsInitialDataChoice(ready.Reason) {
+	isUndecided := ready != nil && plan.AwaitsInitialDataChoice(ready.Reason)
+	if !isUndecided && !resource.AwaitsInitialRestore(c) {
 		return nil
 	}
 	return c
@@ -56,7 +62,7 @@ func (r *restoreOptions) bootstrapWaitingCluster(ctx context.Context, waiting *v
 		return err
 	}
 	r.cluster.Spec.Version = cmp.Or(r.version, resource.WantedVersion(waiting))
-	if err := r.checkVersion(); err != nil {
+	if err := cmp.Or(r.checkVersion(), r.checkFileFits(waiting)); err != nil {
 		return err
 	}
 	r.noteSecrets(waiting)

@@ -1,0 +1,158 @@
+// Package inventory says which copies of a cluster's data can be trusted: members, their volumes, and snapshots. It reads the results of
+// comparisons in the status, and the records on the objects. It needs no connection to etcd.
+package inventory
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// Marks say which members' data can be trusted, by the names of the members. Every choice of data to copy reads them.
+type Marks map[string]copies.Mark
+
+// MarksOf judges the members of c.
+func MarksOf(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdMember) Marks {
+	var members []Member
+	for i := range all {
+		if resource.ClusterUID(&all[i]) == c.UID {
+			members = append(members, Member{Object: &all[i]})
+		}
+	}
+	return Judge(c, members)
+}
+
+// Member is an EtcdMember, with what else the caller has read about it.
+type Member struct {
+	Object   *v1alpha2.EtcdMember
+	PVC      *corev1.PersistentVolumeClaim // may be nil
+	ListedID uint64                        // may be 0
+}
+
+// Judge is MarksOf for members whose PVCs or IDs are known.
+func Judge(c *v1alpha2.EtcdCluster, members []Member) Marks {
+	check := ptr.Deref(c.Status.Consistency, v1alpha2.ConsistencyCheck{})
+	e := consistency.Evidence{Origins: ParseOrigins(c.Status.CopiedFrom), Last: consistency.Result{
+		Agreement: consistency.Agreement(check.Verdict), Compared: parseIDs(check.Compared), Diverged: parseIDs(check.Diverged),
+		Groups: DisputedGroups(c),
+	}}
+	hasNewAlarm := c.Status.CorruptSince != nil && !check.CheckedAt.After(c.Status.CorruptSince.Time)
+	for _, m := range members {
+		o := m.Object
+		if o.Spec.Removal != nil && o.Spec.Removal.Confirmed {
+			continue
+		}
+		refusesToStart := o.Status.Failure != nil && o.Status.Failure.Reason == v1alpha2.FailureDataInconsistent
+		e.Holders = append(e.Holders, consistency.Holder{
+			Name: o.Name, ID: memberID(m), Voter: o.Status.IsVoter || o.Spec.Bootstrap, Recorded: recordedMark(m), Suspected: hasNewAlarm || refusesToStart,
+			GivenUp: o.Annotations[v1alpha2.AnnotationReplace] == v1alpha2.ReplaceDiverged,
+		})
+	}
+	return e.Judge()
+}
+
+func memberID(m Member) uint64 {
+	return cmp.Or(m.ListedID, parseID(m.Object.Status.MemberID), parseID(m.Object.Annotations[v1alpha2.AnnotationMemberID]))
+}
+
+// recordedMark prefers the record on the PVC if that speaks against the data: the EtcdMember may have been created again.
+func recordedMark(m Member) copies.Mark {
+	if m.PVC != nil {
+		if r := resource.DataRecordOf(m.PVC); !r.IsRestored() && !MarkOf(r).IsSound() {
+			return MarkOf(r)
+		}
+	}
+	return RecordedMark(m.Object)
+}
+
+// RecordedMark returns the mark that is recorded on a PVC, an EtcdMember or an EtcdSnapshot.
+func RecordedMark(o metav1.Object) copies.Mark { return MarkOf(resource.DataRecordOf(o)) }
+
+// MarkOf returns the mark in a record.
+func MarkOf(r resource.DataRecord) copies.Mark {
+	return copies.Mark{Trust: copies.Trust(r.Trust), Group: r.Group}
+}
+
+// RecordOf returns the record for a mark.
+func RecordOf(m copies.Mark) resource.DataRecord {
+	return resource.DataRecord{Trust: v1alpha2.DataTrust(m.Trust), Group: m.Group}
+}
+
+// BestOf returns the members whose data is sound. If there is none, backups go on from any member, and get its mark.
+func BestOf[T any](marks Marks, members []T, nameOf func(T) string) (best []T, isSound bool) {
+	for _, isBetter := range []func(copies.Mark) bool{copies.Mark.IsSound, func(m copies.Mark) bool { return !m.IsWrong() }} {
+		best = slices.DeleteFunc(slices.Clone(members), func(m T) bool { return !isBetter(marks[nameOf(m)]) })
+		if len(best) > 0 {
+			return best, marks[nameOf(best[0])].IsSound()
+		}
+	}
+	return members, false
+}
+
+// OfSnapshot returns the mark of a snapshot. It shares the fate of its member, unless all voters have agreed since it was taken.
+func (marks Marks) OfSnapshot(c *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot) copies.Mark {
+	recorded := RecordedMark(o)
+	artifact := ptr.Deref(o.Status.Artifact, v1alpha2.SnapshotArtifact{})
+	check := ptr.Deref(c.Status.Consistency, v1alpha2.ConsistencyCheck{})
+	source, isMember := marks[artifact.Member]
+	isFinal := recorded.IsWrong() && recorded.Trust != copies.GivenUp // a later repair of the member does not repair the snapshot
+	isKept := recorded.Trust == copies.GivenUp || recorded.Group == "" || check.Verdict != v1alpha2.ConsistencyAgreed
+	switch {
+	case !isMember, artifact.ClusterID != c.Status.ClusterID, isFinal:
+	case !source.IsSound() && (!recorded.IsSound() || !o.Status.CompletedAt.Before(LastAgreement(&check))):
+		return source
+	case source.Trust == copies.Trusted && isKept:
+		return copies.Mark{}
+	}
+	return recorded
+}
+
+// LastAgreement returns when all voters last held the same data, or nil. check may be nil.
+func LastAgreement(check *v1alpha2.ConsistencyCheck) *metav1.Time {
+	switch {
+	case check == nil:
+		return nil
+	case check.AgreedAt == nil && check.Verdict == v1alpha2.ConsistencyAgreed:
+		return &check.CheckedAt
+	}
+	return check.AgreedAt
+}
+
+// DisputedGroups returns the member IDs from the last comparison, grouped by identical data.
+func DisputedGroups(c *v1alpha2.EtcdCluster) (groups [][]uint64) {
+	for _, group := range ptr.Deref(c.Status.Consistency, v1alpha2.ConsistencyCheck{}).Groups {
+		groups = append(groups, parseIDs(group))
+	}
+	return groups
+}
+
+// ParseOrigins parses a value of status.copiedFrom.
+func ParseOrigins(copiedFrom map[string][]string) consistency.Origins {
+	origins := consistency.Origins{}
+	for member, all := range copiedFrom {
+		origins[parseID(member)] = parseIDs(all)
+	}
+	return origins
+}
+
+func parseIDs(texts []string) (ids []uint64) {
+	for _, text := range texts {
+		ids = append(ids, parseID(text))
+	}
+	return ids
+}
+
+func parseID(text string) uint64 {
+	id, _ := strconv.ParseUint(text, 16, 64)
+	return id
+}

@@ -1,0 +1,57 @@
+package inventory
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+var agreedAt = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+
+func snapshotOf(member string, afterAgreement time.Duration, recorded copies.Trust) *v1alpha2.EtcdSnapshot {
+	o := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: member}}
+	o.Spec.Destination.S3 = &v1alpha2.S3Location{Bucket: "etcd", Key: "demo"}
+	o.Status.CompletedAt = &metav1.Time{Time: agreedAt.Add(afterAgreement)}
+	o.Status.Artifact = &v1alpha2.SnapshotArtifact{ClusterID: "1", Member: member}
+	resource.SetDataRecord(o, RecordOf(copies.Mark{Trust: recorded}))
+	return o
+}
+
+func TestSnapshotSharesTheFateOfItsMember(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{}
+	c.Status.ClusterID = "1"
+	c.Status.Consistency = &v1alpha2.ConsistencyCheck{Verdict: v1alpha2.ConsistencyDiverged, AgreedAt: &metav1.Time{Time: agreedAt}}
+	marks := Marks{"right": {Trust: copies.Trusted}, "wrong": {Trust: copies.Outvoted}}
+	for name, tc := range map[string]struct {
+		snapshot *v1alpha2.EtcdSnapshot
+		want     copies.Trust
+	}{
+		"taken before all voters agreed":  {snapshotOf("wrong", -time.Hour, ""), copies.Unverified},
+		"taken since":                     {snapshotOf("wrong", time.Hour, ""), copies.Outvoted},
+		"of another member":               {snapshotOf("right", time.Hour, ""), copies.Unverified},
+		"its member has won the dispute":  {snapshotOf("right", time.Hour, copies.Disputed), copies.Unverified},
+		"its member was repaired since":   {snapshotOf("right", -time.Hour, copies.Outvoted), copies.Outvoted},
+		"its member has left the cluster": {snapshotOf("gone", -time.Hour, copies.Disputed), copies.Disputed},
+	} {
+		if got := marks.OfSnapshot(c, tc.snapshot).Trust; got != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
+func TestOnlyUnsoundSnapshotsOfTheArchiveAreAvoided(t *testing.T) {
+	right := snapshotOf("right", 0, "")
+	elsewhere := snapshotOf("elsewhere", 0, copies.Outvoted)
+	elsewhere.Spec.Destination.S3.Bucket = "other"
+	all := []v1alpha2.EtcdSnapshot{*right, *snapshotOf("wrong", 0, copies.Outvoted), *elsewhere}
+	folder := v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Bucket: "etcd", Key: "demo/"}}
+	if got := BasesToAvoid(all, folder); !slices.Equal(got, []string{"wrong.db"}) {
+		t.Errorf("got %v", got)
+	}
+}

@@ -1,0 +1,54 @@
+package observe
+
+import (
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/inventory"
+
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// Marks judges the data of the members and the spares.
+func (s *State) Marks() inventory.Marks {
+	if s.recovery.marks != nil {
+		return s.recovery.marks
+	}
+	var members []inventory.Member
+	for _, m := range s.membersAndSpares() {
+		members = append(members, inventory.Member{Object: m.Object, PVC: m.PVC, ListedID: ptr.Deref(m.Entry, etcd.Member{}).ID})
+	}
+	return inventory.Judge(s.Cluster, members)
+}
+
+// OutdatedRecord is an object whose record lacks what is known about its data now.
+type OutdatedRecord struct {
+	Object client.Object
+	Wanted resource.DataRecord
+}
+
+// OutdatedRecords returns the records that have to be written, so that they outlive the status, the members and the Pods.
+func (s *State) OutdatedRecords() (all []OutdatedRecord) {
+	add := func(o client.Object, wanted resource.DataRecord) {
+		if resource.DataRecordOf(o) != wanted {
+			all = append(all, OutdatedRecord{o, wanted})
+		}
+	}
+	marks := s.Marks()
+	for _, m := range s.membersAndSpares() {
+		mark, isJudged := marks[m.Object.Name]
+		if !isJudged {
+			continue
+		}
+		if m.PVC != nil {
+			add(m.PVC, inventory.RecordOf(mark))
+		}
+		add(m.Object, inventory.RecordOf(mark))
+	}
+	ro := s.Recovery()
+	for _, pvc := range ro.preparedPVCs() {
+		add(pvc, ro.currentRecord(pvc))
+	}
+	return all
+}

@@ -1,0 +1,158 @@
+package observe
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/inventory"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// A successor's PVC is a copy of the cluster's data from the moment that it is created. It records the position of its source, so it stays
+// a data source without its Pod and without the status. If it may be the newest copy, the planner sets it aside instead of deleting it.
+
+// RecordForCopyOf returns the record of a PVC that a successor restores source on. It is zero if a user has named unrelated data.
+func (ro *RecoveryObserver) RecordForCopyOf(source plan.DataSource) resource.DataRecord {
+	id := ro.cluster.Status.ClusterID
+	r := resource.ActiveRecovery(ro.cluster)
+	if id == "" || (r != nil && resource.HasDataSource(r.Request) && source.ClusterID != id) {
+		return resource.DataRecord{}
+	}
+	record := inventory.RecordOf(source.Mark)
+	record.Restored = resource.RestoredData{
+		From: source.Name, ClusterID: id, Revision: source.Revision, CurrentAt: source.CurrentAt.UTC().Truncate(time.Second),
+	}
+	if source.Original != "" { // any other WAL may still grow
+		record.Restored.Term = source.Term
+		record.Restored.Index = source.Index
+	}
+	return record
+}
+
+// IsChosen reports whether a user has named only this source, or only its group.
+func (ro *RecoveryObserver) IsChosen(source *RecoverySource) bool {
+	r := resource.ActiveRecovery(ro.cluster)
+	isOnlyOne := r != nil && resource.HasDataSource(r.Request) && len(ro.Sources) == 1
+	return isOnlyOne || !source.IsSound() // the planner uses no other unsound source
+}
+
+// currentRecord returns the record of a successor's PVC, with what its Pod and its original show now.
+func (ro *RecoveryObserver) currentRecord(pvc *corev1.PersistentVolumeClaim) resource.DataRecord {
+	record := resource.DataRecordOf(pvc)
+	if pod := ro.SuccessorPod(); pvc == ro.ownPVCOfSuccessor() && isRunning(pod) && !record.Restored.Opened {
+		record = ro.openedRecord(record, pod)
+	}
+	if m := ro.memberWithVolume(record.Restored.From); m != nil && ro.marks[m.Object.Name].IsWrong() {
+		wrong := inventory.RecordOf(ro.marks[m.Object.Name])
+		record.Trust = wrong.Trust
+		record.Group = wrong.Group
+	}
+	return record
+}
+
+func (ro *RecoveryObserver) openedRecord(record resource.DataRecord, pod *corev1.Pod) resource.DataRecord {
+	given, _ := resource.SuccessorPlanOf(pod)
+	source := plan.DataSource{Name: cmp.Or(given.Source, resource.SenderOf(pod).Source)}
+	if found := ro.FindRecoverySource(source.Name); found != nil {
+		source = found.DataSource
+	}
+	if record.Restored.From != source.Name {
+		record = ro.RecordForCopyOf(source)
+	}
+	if !record.IsRestored() {
+		return record
+	}
+	at := &record.Restored
+	if fetched := fetchedCopy(pod); fetched.ClusterID == at.ClusterID {
+		at.Term = fetched.Term
+		at.Index = fetched.Index
+		at.Revision = fetched.Revision
+	}
+	at.Opened = true
+	return record
+}
+
+func (ro *RecoveryObserver) memberWithVolume(name string) *Member {
+	if i := slices.IndexFunc(ro.membersAndSpares, func(m *Member) bool { return m.PVC != nil && m.PVC.Name == name }); i >= 0 {
+		return ro.membersAndSpares[i]
+	}
+	return nil
+}
+
+// preparedPVCs returns the PVCs of successors, and those that were set aside since the cluster got its ID.
+func (ro *RecoveryObserver) preparedPVCs() []*corev1.PersistentVolumeClaim {
+	return slices.DeleteFunc(slices.Concat(ro.successorPVCs, ro.setAside), func(pvc *corev1.PersistentVolumeClaim) bool {
+		isPrepared := resource.IsSuccessor(pvc) || ro.hasCurrentHistory(resource.DataRecordOf(pvc))
+		return !isPrepared || pvc.DeletionTimestamp != nil || ro.isUsedByMember(pvc)
+	})
+}
+
+func (ro *RecoveryObserver) hasCurrentHistory(r resource.DataRecord) bool {
+	return r.IsRestored() && r.Restored.ClusterID == ro.cluster.Status.ClusterID
+}
+
+// describeCopy adds what the record of a volume says.
+func (ro *RecoveryObserver) describeCopy(s *plan.DataSource, record resource.DataRecord) {
+	s.Mark = inventory.MarkOf(record)
+	if !record.IsRestored() {
+		return
+	}
+	at := record.Restored
+	s.Position = plan.Position{ClusterID: at.ClusterID, Term: at.Term, Index: at.Index, Revision: at.Revision, CurrentAt: at.CurrentAt}
+	s.Original = at.From
+	s.MightBeEmpty = !at.Opened
+	if m := ro.memberWithVolume(at.From); m != nil && !cannotPause(m) && m.Object.Spec.Removal == nil {
+		s.OriginalMember = m.Object.Name
+	}
+}
+
+// addPreparedCopies adds the successors' PVCs that may have the cluster's data.
+func (ro *RecoveryObserver) addPreparedCopies() {
+	for _, pvc := range ro.preparedPVCs() {
+		record := ro.currentRecord(pvc)
+		isInProgress := pvc == ro.ownPVCOfSuccessor() && !record.Restored.Opened
+		if ro.hasCurrentHistory(record) && !isInProgress && isUsablePVC(pvc) {
+			ro.addVolume(pvc.Name, pvc.Name, "")
+		}
+	}
+}
+
+// preparedCopies describes the successors' PVCs for the decision to delete one.
+func (ro *RecoveryObserver) preparedCopies() (all []plan.DataSource) {
+	for _, pvc := range ro.preparedPVCs() {
+		s := plan.DataSource{Name: pvc.Name, Kind: plan.OnVolume, MightBeEmpty: true, State: plan.Unreadable}
+		if record := ro.currentRecord(pvc); record.IsRestored() && (record.Restored.Opened || isUsablePVC(pvc)) {
+			ro.describeCopy(&s, record)
+			s.State = ro.stateOfPrepared(s)
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
+func (ro *RecoveryObserver) stateOfPrepared(s plan.DataSource) plan.ReadingState {
+	switch source := ro.FindRecoverySource(s.Name); {
+	case !s.MightBeEmpty:
+		return plan.Read
+	case source != nil:
+		return source.State
+	}
+	return plan.NotRead
+}
+
+// isLeftoverPVC reports whether neither the successor nor a request needs a prepared PVC.
+func (ro *RecoveryObserver) isLeftoverPVC(pvc *corev1.PersistentVolumeClaim) bool {
+	if resource.IsSuccessor(pvc) {
+		return pvc.Name != resource.PVCName(resource.SuccessorName(ro.cluster))
+	}
+	own := ro.SuccessorPVC()
+	isCopiedOrShared := own != nil && (own == pvc || resource.DataRecordOf(own).Restored.From == pvc.Name)
+	r := resource.ActiveRecovery(ro.cluster)
+	isNamed := r != nil && (ro.confirmedData().Name == pvc.Name || slices.Contains(r.Request.Volumes, pvc.Name))
+	return !isCopiedOrShared && !isNamed && !resource.HasPreviousData(pvc)
+}

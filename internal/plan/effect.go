@@ -1,0 +1,152 @@
+package plan
+
+// Effect is what a step does to the members and their data. Each step declares one, or it is no Step. The gate checks it: see gate.go.
+type Effect struct {
+	kind   effectKind
+	member string
+	id     uint64 // of a member that has no EtcdMember
+	data   string // the name of a copy
+	by     Interruption
+}
+
+type effectKind int
+
+const (
+	noEffect          effectKind = iota
+	addsMember                   // etcd lists one more learner
+	copiesLeader                 // a learner may start, and receive the leader's database
+	enlistsMember                // a spare is going to vote with the data that it has
+	promotesMember               // a learner votes
+	removesMember                // etcd stops listing a member
+	interruptsMember             // a member does not serve for a while
+	deletesMemberData            // the Pod of a member may be deleted, and its volume
+	deletesData                  // a copy that no member uses is deleted
+	copiesData                   // a new cluster gets its data from a copy
+)
+
+func onMember(kind effectKind, name string) Effect { return Effect{kind: kind, member: name} }
+func onData(kind effectKind, name string) Effect   { return Effect{kind: kind, data: name} }
+
+func interrupts(name string, by Interruption) Effect {
+	return Effect{kind: interruptsMember, member: name, by: by}
+}
+
+// A resize counts as a restart: a lower limit can kill etcd.
+
+func (s AddLearner) effect() Effect          { return onMember(addsMember, s.Name) }
+func (s AdmitMember) effect() Effect         { return onMember(copiesLeader, s.Member.Name) }
+func (s EnlistSpare) effect() Effect         { return onMember(enlistsMember, s.Name) }
+func (s Promote) effect() Effect             { return onMember(promotesMember, s.Member.Name) }
+func (s Remove) effect() Effect              { return onMember(removesMember, s.Member.Name) }
+func (s RemoveUnknownMember) effect() Effect { return Effect{kind: removesMember, id: s.ID} }
+func (s ConfirmRemoval) effect() Effect      { return onMember(deletesMemberData, s.Name) }
+func (s DeleteMember) effect() Effect        { return onMember(deletesMemberData, s.Name) }
+func (s RetireMember) effect() Effect        { return onMember(deletesMemberData, s.Name) }
+func (s DropVolume) effect() Effect          { return onData(deletesData, s.Volume) }
+func (s SweepData) effect() Effect           { return onData(deletesData, s.Volume+"/"+s.Directory) }
+func (s SendData) effect() Effect            { return onData(copiesData, s.Source) }
+func (s CreateSuccessorPod) effect() Effect  { return onData(copiesData, s.Source) }
+func (s ConnectSuccessor) effect() Effect    { return onData(copiesData, s.Source) }
+func (s ChooseData) effect() Effect          { return onData(copiesData, s.Source) }
+func (s BeginResize) effect() Effect         { return interrupts(s.Name, Restart) }
+func (s AddMemory) effect() Effect           { return interrupts(s.Name, Restart) }
+func (s ResizePod) effect() Effect           { return interrupts(s.Name, Restart) }
+func (s FreeClients) effect() Effect         { return interrupts(s.Name, Restart) }
+func (s RequestRestart) effect() Effect      { return interrupts(s.Name, Restart) }
+func (s Defragment) effect() Effect          { return interrupts(s.Member.Name, FullDefrag) }
+func (s DefragmentOnRequest) effect() Effect { return interrupts(s.Member.Name, RequestedDefrag) }
+func (s PauseMember) effect() Effect         { return interrupts(s.Name, Stop) }
+func (s StopPreviousMember) effect() Effect  { return interrupts(s.Name, HandOver) }
+
+func (s UpdateMember) effect() Effect {
+	if s.ByHand {
+		return Effect{}
+	}
+	return interrupts(s.Name, Restart)
+}
+
+func (s DeleteLeftover) effect() Effect {
+	if s.Kind == LeftoverPod {
+		return Effect{}
+	}
+	return onData(deletesData, s.Name)
+}
+
+// The other steps neither change etcd's member list, nor stop a member, nor delete or copy data.
+
+func (AdoptVolume) effect() Effect            { return Effect{} }
+func (Apply) effect() Effect                  { return Effect{} }
+func (BeginJoin) effect() Effect              { return Effect{} }
+func (BeginRecovery) effect() Effect          { return Effect{} }
+func (BeginRestart) effect() Effect           { return Effect{} }
+func (BeginStop) effect() Effect              { return Effect{} }
+func (CancelDowngrade) effect() Effect        { return Effect{} }
+func (CheckRefusal) effect() Effect           { return Effect{} }
+func (Compact) effect() Effect                { return Effect{} }
+func (CompactEarly) effect() Effect           { return Effect{} }
+func (CompactTwice) effect() Effect           { return Effect{} }
+func (ConvertMember) effect() Effect          { return Effect{} }
+func (CreateHeir) effect() Effect             { return Effect{} }
+func (CreateInitialMember) effect() Effect    { return Effect{} }
+func (CreateMember) effect() Effect           { return Effect{} }
+func (CreateSpare) effect() Effect            { return Effect{} }
+func (CreateSuccessorVolume) effect() Effect  { return Effect{} }
+func (DeleteCopy) effect() Effect             { return Effect{} }
+func (DisarmAlarm) effect() Effect            { return Effect{} }
+func (EnableDowngrade) effect() Effect        { return Effect{} }
+func (EndRestart) effect() Effect             { return Effect{} }
+func (EndStartupCheck) effect() Effect        { return Effect{} }
+func (ExpandVolumeOf) effect() Effect         { return Effect{} }
+func (FinishJoin) effect() Effect             { return Effect{} }
+func (FinishResize) effect() Effect           { return Effect{} }
+func (ForgetData) effect() Effect             { return Effect{} }
+func (ForgetFailure) effect() Effect          { return Effect{} }
+func (FormAgain) effect() Effect              { return Effect{} }
+func (GiveUpMove) effect() Effect             { return Effect{} }
+func (GrantEmptyStart) effect() Effect        { return Effect{} }
+func (GrowVolumeOf) effect() Effect           { return Effect{} }
+func (InheritVolume) effect() Effect          { return Effect{} }
+func (KeepPod) effect() Effect                { return Effect{} }
+func (LeadForHash) effect() Effect            { return Effect{} }
+func (MarkLeaving) effect() Effect            { return Effect{} }
+func (MoveLeader) effect() Effect             { return Effect{} }
+func (NameInitialMembers) effect() Effect     { return Effect{} }
+func (NameSuccessor) effect() Effect          { return Effect{} }
+func (Nothing) effect() Effect                { return Effect{} }
+func (Nudge) effect() Effect                  { return Effect{} }
+func (ReadData) effect() Effect               { return Effect{} }
+func (RecordCluster) effect() Effect          { return Effect{} }
+func (RecordDefragmentation) effect() Effect  { return Effect{} }
+func (RecordDowngrade) effect() Effect        { return Effect{} }
+func (RecordFailure) effect() Effect          { return Effect{} }
+func (RecordMember) effect() Effect           { return Effect{} }
+func (RecordPromotion) effect() Effect        { return Effect{} }
+func (RecordRecovery) effect() Effect         { return Effect{} }
+func (RecordReplacement) effect() Effect      { return Effect{} }
+func (RecordReuse) effect() Effect            { return Effect{} }
+func (RecordStandbyMember) effect() Effect    { return Effect{} }
+func (RecordStartupCheck) effect() Effect     { return Effect{} }
+func (RecordSuccessor) effect() Effect        { return Effect{} }
+func (RecordTakeOver) effect() Effect         { return Effect{} }
+func (RecordTemplate) effect() Effect         { return Effect{} }
+func (ReleaseMember) effect() Effect          { return Effect{} }
+func (RelieveLeader) effect() Effect          { return Effect{} }
+func (RenewStandby) effect() Effect           { return Effect{} }
+func (RestoreRecord) effect() Effect          { return Effect{} }
+func (ResumeMember) effect() Effect           { return Effect{} }
+func (ReturnClients) effect() Effect          { return Effect{} }
+func (SavePresentData) effect() Effect        { return Effect{} }
+func (ScheduleCompaction) effect() Effect     { return Effect{} }
+func (SetAside) effect() Effect               { return Effect{} }
+func (SetVolumeRetention) effect() Effect     { return Effect{} }
+func (ShareVolume) effect() Effect            { return Effect{} }
+func (StartStartupCheck) effect() Effect      { return Effect{} }
+func (SwitchSettings) effect() Effect         { return Effect{} }
+func (TakeRecommendation) effect() Effect     { return Effect{} }
+func (TakeSnapshotNow) effect() Effect        { return Effect{} }
+func (UnmarkMemory) effect() Effect           { return Effect{} }
+func (UpdateLiveFields) effect() Effect       { return Effect{} }
+func (UpdatePeerURL) effect() Effect          { return Effect{} }
+func (WithdrawRecommendation) effect() Effect { return Effect{} }
+func (WithdrawRestart) effect() Effect        { return Effect{} }
+func (WithholdClients) effect() Effect        { return Effect{} }

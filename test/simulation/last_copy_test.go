@@ -1,0 +1,113 @@
+package simulation
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+// preparedBesideSnapshot returns a prepared recovery, and the member whose data it has copied. An older snapshot exists.
+func preparedBesideSnapshot(t *testing.T, disks storageKind) (w *world, survivor, pvc string) {
+	w = runningOn(t, disks)
+	w.saveAndChange("older", func(*v1alpha2.EtcdSnapshotStatus) {})
+	w.runTurns(200)
+	survivor = w.prepare()
+	return w, survivor, resource.PVCName(resource.SuccessorName(w.cluster()))
+}
+
+func (w *world) request(r v1alpha2.RecoverySpec) {
+	r.Token = w.status().QuorumLoss.Token
+	w.change(func(s *clusterSpec) { s.Recovery = &r })
+}
+
+func TestLastCopyOutlivesHarmlessEvents(t *testing.T) {
+	for name, event := range map[string]func(w *world, pod *corev1.Pod){
+		"missed heartbeats": func(w *world, pod *corev1.Pod) {
+			w.setNodeReady(pod.Spec.NodeName, corev1.ConditionUnknown)
+			w.runFor(5 * time.Second)
+			w.setNodeReady(pod.Spec.NodeName, corev1.ConditionTrue)
+		},
+		"a restart of its container": func(w *world, pod *corev1.Pod) {
+			resource.EtcdStatus(pod).State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}}
+			w.must(w.store.Status().Update(w.t.Context(), pod))
+		},
+		"the deletion of its Pod": func(w *world, pod *corev1.Pod) { w.deletePod(pod.Name) },
+		"a pause": func(w *world, _ *corev1.Pod) {
+			w.scale(0)
+			w.runFor(time.Minute)
+			w.scale(3)
+		},
+		"a mistyped request": func(w *world, _ *corev1.Pod) {
+			w.request(v1alpha2.RecoverySpec{SnapshotRef: &corev1.LocalObjectReference{Name: "mistyped"}})
+			w.awaitPhase(v1alpha2.RecoveryFailed)
+		},
+		"a cancelled request": func(w *world, pod *corev1.Pod) {
+			w.request(v1alpha2.RecoverySpec{SnapshotRef: &corev1.LocalObjectReference{Name: "older"}})
+			w.waitFor("the request has a successor", func() bool {
+				return resource.ActiveRecovery(w.cluster()) != nil && resource.SuccessorName(w.cluster()) != pod.Name
+			})
+			w.change(func(s *clusterSpec) { s.Recovery.Cancel = true })
+			w.awaitPhase(v1alpha2.RecoveryFailed)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w, survivor, pvc := preparedBesideSnapshot(t, networkDisks)
+			pod := w.podOf(resource.SuccessorName(w.cluster()))
+			w.loseVolumeOf(survivor)
+			w.deletePod(resource.PreviewPodName(w.cluster(), resource.PVCName(survivor)))
+			event(w, pod) // before the operator has seen the loss
+			w.runFor(3 * time.Minute)
+			if offered := w.status().QuorumLoss.Data; offered.Name != pvc || offered.WrittenAt == nil {
+				t.Fatalf("the status offers %+v, want %s", offered, pvc)
+			}
+			if claim := w.claimNamed(pvc); !resource.IsRetainedVolume(claim) {
+				t.Errorf("%s would be deleted with the cluster: %+v", pvc, claim.ObjectMeta)
+			}
+			w.insistOnRecovery()
+		})
+	}
+}
+
+func TestLastCopyCanBeNamed(t *testing.T) {
+	w, survivor, pvc := preparedBesideSnapshot(t, networkDisks)
+	w.loseOriginal(survivor)
+	w.request(v1alpha2.RecoverySpec{Volumes: []string{pvc}})
+	w.awaitPhase(v1alpha2.RecoveryComplete)
+	w.verify()
+}
+
+func TestRecoveryThatLosesItsSourceDoesNotAdviseOlderData(t *testing.T) {
+	w, survivor, _ := preparedBesideSnapshot(t, networkDisks)
+	w.acceptLoss()
+	w.awaitPhase(v1alpha2.RecoveryChecking)
+	w.loseVolumeOf(survivor)
+	w.waitFor("the request ends", func() bool { return resource.ActiveRecovery(w.cluster()) == nil })
+	if message := w.status().Recovery.Message; strings.Contains(message, "--from older") {
+		t.Errorf("the status says: %s", message)
+	}
+	w.insistOnRecovery()
+}
+
+func TestLastCopyIsRecoveredWithoutAnotherVolume(t *testing.T) {
+	w, survivor, _ := preparedBesideSnapshot(t, networkDisks)
+	w.storage.claimQuota = 1
+	w.loseOriginal(survivor)
+	w.waitFor("one member serves", func() bool { return !w.acceptLoss() && w.countServing() > 0 })
+	w.writer.verify(w)
+}
+
+func TestRestoreOfOlderDataKeepsTheLastCopyAsPreviousData(t *testing.T) {
+	w, survivor, pvc := preparedBesideSnapshot(t, networkDisks)
+	w.loseOriginal(survivor)
+	w.request(v1alpha2.RecoverySpec{SnapshotRef: &corev1.LocalObjectReference{Name: "older"}})
+	w.awaitPhase(v1alpha2.RecoveryComplete)
+	if names, _ := resource.PreviousData(w.claims()); len(names) != 1 || names[0] != pvc {
+		t.Errorf("the previous data is on %v, want %s", names, pvc)
+	}
+}
