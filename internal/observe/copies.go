@@ -4,6 +4,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -22,17 +23,16 @@ func (s *State) Marks() inventory.Marks {
 	return inventory.Judge(s.Cluster, members)
 }
 
-// OutdatedRecord is an object whose record lacks what is known about its data now.
-type OutdatedRecord struct {
-	Object client.Object
-	Wanted resource.DataRecord
-}
+// OutdatedRecord is an object whose record lacks what is known about its data now, and the object as it should be.
+type OutdatedRecord struct{ Object, Wanted client.Object }
 
 // OutdatedRecords returns the records that have to be written, so that they outlive the status, the members and the Pods.
 func (s *State) OutdatedRecords() (all []OutdatedRecord) {
 	add := func(o client.Object, wanted resource.DataRecord) {
 		if resource.DataRecordOf(o) != wanted {
-			all = append(all, OutdatedRecord{o, wanted})
+			changed := o.DeepCopyObject().(client.Object)
+			resource.SetDataRecord(changed, wanted)
+			all = append(all, OutdatedRecord{o, changed})
 		}
 	}
 	marks := s.Marks()
@@ -48,7 +48,11 @@ func (s *State) OutdatedRecords() (all []OutdatedRecord) {
 	}
 	ro := s.Recovery()
 	for _, pvc := range ro.preparedPVCs() {
-		add(pvc, ro.currentRecord(pvc))
+		changed := pvc.DeepCopy()
+		resource.RecordPrepared(s.Cluster, changed, ro.currentRecord(pvc))
+		if !equality.Semantic.DeepEqual(pvc, changed) {
+			all = append(all, OutdatedRecord{pvc, changed})
+		}
 	}
 	return all
 }

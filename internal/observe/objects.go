@@ -48,7 +48,6 @@ func readCluster(ctx context.Context, from, apiReader client.Reader, key types.N
 		return cmp.Or(cmp.Compare(Ordinal(a.Object), Ordinal(b.Object)), cmp.Compare(a.Object.Name, b.Object.Name))
 	})
 	s.recovery.recoveryPods = ofCluster(s.Cluster, s.recovery.recoveryPods)
-	s.recovery.successorPVCs = ofCluster(s.Cluster, s.recovery.successorPVCs)
 	slices.Sort(s.CopiedVolumes)
 	slices.SortFunc(s.Copies, func(a, b client.Object) int { return cmp.Compare(a.GetUID(), b.GetUID()) })
 	// A cache lists objects in a different order each time. Before a step, the operator observes again without the cache, and takes the
@@ -194,7 +193,7 @@ func (s *State) readPVCs(ctx context.Context, from client.Reader) error {
 	for i := range list.Items {
 		c := &list.Items[i]
 		if resource.IsSuccessor(c) {
-			s.recovery.successorPVCs = append(s.recovery.successorPVCs, c)
+			s.addSuccessorPVC(c)
 			continue
 		}
 		member := c.Labels[v1alpha2.LabelMember]
@@ -217,6 +216,16 @@ func (s *State) readPVCs(ctx context.Context, from client.Reader) error {
 		}
 	}
 	return nil
+}
+
+// addSuccessorPVC ignores a clone, which has the labels, but no owner and another UID.
+func (s *State) addSuccessorPVC(c *corev1.PersistentVolumeClaim) {
+	switch isOwn := c.Labels[v1alpha2.LabelClusterUID] == string(s.Cluster.UID); {
+	case isOwn && (len(c.OwnerReferences) > 0 || resource.IsRetainedVolume(c)):
+		s.recovery.successorPVCs = append(s.recovery.successorPVCs, c)
+	case resource.IsRetainedVolume(c) && resource.ClusterNameOf(c) == s.Cluster.Name:
+		s.RetainedVolumes = append(s.RetainedVolumes, c)
+	}
 }
 
 // isOwnPVC reports whether a volume belongs to this cluster. It adds retained volumes of a previous cluster to RetainedVolumes.

@@ -57,6 +57,16 @@ func SetDataRecord(o metav1.Object, r DataRecord) {
 	o.SetAnnotations(annotations)
 }
 
+// RecordPrepared changes the record of a successor's PVC. Once etcd has opened the data, it may become the last copy without notice. So it
+// follows the retention policy from then on.
+func RecordPrepared(c *v1alpha2.EtcdCluster, pvc *corev1.PersistentVolumeClaim, r DataRecord) {
+	SetDataRecord(pvc, r)
+	if r.Restored.Opened && IsSuccessor(pvc) && IsRetained(pvc) != RetainsData(c) {
+		RecordUID(pvc, pvc.UID)
+		SetRetained(c, pvc, RetainsData(c))
+	}
+}
+
 // KeepSuccessorPVC gives the PVC of a discarded successor the labels of a member's, so that it can be set aside like one.
 func KeepSuccessorPVC(c *v1alpha2.EtcdCluster, pvc *corev1.PersistentVolumeClaim, now time.Time) {
 	maps.Copy(pvc.Labels, memberLabels(c.Name, c.UID, strings.TrimPrefix(pvc.Name, PVCName("")), "0"))

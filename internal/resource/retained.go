@@ -3,6 +3,7 @@ package resource
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -63,10 +64,20 @@ func SetRetained(c *v1alpha2.EtcdCluster, o metav1.Object, retain bool) {
 	}
 }
 
-// IsRetainedVolume reports whether pvc is the original volume of a member, and outlives its cluster. A user's clone has another name.
+// IsRetainedVolume reports whether pvc is the original volume of a member or a successor, and outlives its cluster. A user's clone has
+// another name.
 func IsRetainedVolume(pvc *corev1.PersistentVolumeClaim) bool {
 	hasCluster := pvc.Labels[v1alpha2.LabelClusterUID] != ""
-	return hasCluster && IsRetained(pvc) && !IsCopy(pvc) && IsPVCOf(pvc.Labels[v1alpha2.LabelMember], pvc)
+	isPrepared := IsSuccessor(pvc) && pvc.Annotations[v1alpha2.AnnotationUID] != ""
+	return hasCluster && IsRetained(pvc) && !IsCopy(pvc) && (isPrepared || IsPVCOf(pvc.Labels[v1alpha2.LabelMember], pvc))
+}
+
+// ClusterNameOf returns the cluster of a member's or a successor's PVC. The latter has no label for it.
+func ClusterNameOf(pvc *corev1.PersistentVolumeClaim) string {
+	if IsSuccessor(pvc) {
+		return strings.TrimPrefix(pvc.Name[:max(0, strings.LastIndex(pvc.Name, "-"))], PVCName(""))
+	}
+	return pvc.Labels[v1alpha2.LabelCluster]
 }
 
 // InheritRestored gives c a volume of the previous cluster that c was restored from. It is set aside, so it expires like any other.
@@ -112,7 +123,7 @@ func describeVolumes(pvcs []*corev1.PersistentVolumeClaim) ClusterVolumes {
 		return cmp.Or(cmp.Compare(staleness(a), staleness(b)), SetAsideAt(b).Compare(SetAsideAt(a)))
 	})
 	v := ClusterVolumes{
-		Namespace: best.Namespace, Cluster: best.Labels[v1alpha2.LabelCluster], UID: types.UID(best.Labels[v1alpha2.LabelClusterUID]),
+		Namespace: best.Namespace, Cluster: ClusterNameOf(best), UID: types.UID(best.Labels[v1alpha2.LabelClusterUID]),
 		Created: firstCreation(pvcs), OfLastMembers: staleness(best) == 0,
 	}
 	for _, pvc := range pvcs {

@@ -54,11 +54,7 @@ func (c *cluster) runOffer(purpose string) {
 		_, command, _ = strings.Cut(ready.Message, purpose+", run: kubectl ")
 	})
 	command, _, _ = strings.Cut(command, ";")
-	if args := strings.Fields(strings.ReplaceAll(command, "'", "")); args[0] == "etcd" {
-		c.runPlugin(args[1:]...)
-	} else {
-		c.Expect(testbed.Kubectl(c.t, args...)).Error().NotTo(gomega.HaveOccurred())
-	}
+	c.runKubectl(strings.Fields(strings.ReplaceAll(command, "'", "")))
 }
 
 // restoredWithOrEmpty makes a cluster look as if Velero had restored it, with the manifest that the manual advises.

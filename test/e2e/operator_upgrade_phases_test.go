@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -41,9 +42,16 @@ func TestOperatorUpgradeCompletesRecoveriesInEveryPhase(t *testing.T) {
 	}
 }
 
-// TestOperatorUpgradeKeepsSuccessorsAndPreparesRecoveries upgrades a release that has successors, but prepares none before the request.
+// TestOperatorUpgradeKeepsSuccessorsAndPreparesRecoveries upgrades the releases that have successors. Only the second one prepares them
+// before the request.
 func TestOperatorUpgradeKeepsSuccessorsAndPreparesRecoveries(t *testing.T) {
-	deployRelease(t, releasedWithPromotions)
+	for _, commit := range []string{releasedWithPromotions, releasedWithPatches} {
+		t.Run(commit, func(t *testing.T) { upgradeDuringRecoveries(t, commit) })
+	}
+}
+
+func upgradeDuringRecoveries(t *testing.T, commit string) {
+	deployRelease(t, commit)
 	var all []*heldRecovery
 	for _, phase := range []v1alpha2.RecoveryPhase{"", v1alpha2.RecoveryChecking, v1alpha2.RecoveryStopping, v1alpha2.RecoveryReplacing} {
 		all = append(all, &heldRecovery{cluster: newCluster(t, replicas(2)), phase: phase, afterLoss: true})
@@ -59,8 +67,22 @@ func TestOperatorUpgradeKeepsSuccessorsAndPreparesRecoveries(t *testing.T) {
 	for _, r := range held {
 		r.awaitPhase(r.phase)
 	}
+	var prepared *corev1.Pod
+	var lastCopy *heldRecovery
+	if commit == releasedWithPatches {
+		prepared = unrequested.awaitPrepared()
+		lastCopy = withOnlyThePreparedCopy(t)
+		all = append(all, lastCopy)
+	}
 	deploy(t)
-	prepared := unrequested.awaitPrepared()
+	prepared = cmp.Or(prepared, unrequested.awaitPrepared())
+	if lastCopy != nil {
+		lastCopy.await("the prepared PVC is set aside", func() {
+			lastCopy.Expect(lastCopy.claims()).To(gomega.ContainElement(gomega.HaveField("Name", lastCopy.source)))
+		})
+		lastCopy.awaitPrepared()
+		lastCopy.runPlugin("recover", lastCopy.name, "--yes")
+	}
 	for _, r := range held {
 		r.release()
 	}
@@ -71,6 +93,20 @@ func TestOperatorUpgradeKeepsSuccessorsAndPreparesRecoveries(t *testing.T) {
 		r.awaitReady(2)
 		r.verifyData()
 	}
+}
+
+// withOnlyThePreparedCopy returns a cluster that has lost the data of all members after its recovery was prepared.
+func withOnlyThePreparedCopy(t *testing.T) *heldRecovery {
+	r := &heldRecovery{cluster: newCluster(t, replicas(2))}
+	r.awaitReady(2)
+	survivor := r.memberNames()[0]
+	r.loseSecondMember()
+	r.source = "data-" + r.awaitPrepared().Name
+	(&busyCluster{cluster: r.cluster}).breakVolumes(map[string]func(string) error{survivor: bed.Wipe})
+	r.await("the status offers the prepared PVC", func() {
+		r.Expect(r.get().Status.QuorumLoss.Data).To(gomega.HaveField("Name", r.source))
+	})
+	return r
 }
 
 // heldRecovery is a recovery that cannot get past a phase until its release.

@@ -37,7 +37,16 @@ func (c *cluster) giveUpVolumes() {
 func (c *cluster) runKubectlLines(commands string) {
 	c.t.Helper()
 	for command := range strings.SplitSeq(commands, "&&") {
-		c.Expect(testbed.Kubectl(c.t, strings.Fields(command)[1:]...)).Error().NotTo(gomega.HaveOccurred())
+		c.runKubectl(strings.Fields(command)[1:])
+	}
+}
+
+func (c *cluster) runKubectl(args []string) {
+	c.t.Helper()
+	if args[0] == "etcd" {
+		c.runPlugin(args[1:]...)
+	} else {
+		c.Expect(testbed.Kubectl(c.t, args...)).Error().NotTo(gomega.HaveOccurred())
 	}
 }
 

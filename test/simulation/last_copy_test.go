@@ -74,6 +74,16 @@ func TestLastCopyOutlivesHarmlessEvents(t *testing.T) {
 	}
 }
 
+// The disk of the survivor may have failed although its PVC exists.
+func TestPreparedCopyOutlivesItsCluster(t *testing.T) {
+	w, _, pvc := preparedBesideSnapshot(t, networkDisks)
+	w.runTurns(20)
+	if claim := w.claimNamed(pvc); !resource.IsRetainedVolume(claim) || resource.ClusterNameOf(claim) != demo.Name {
+		t.Errorf("%s would be deleted with the cluster: %+v", pvc, claim.ObjectMeta)
+	}
+	w.insistOnRecovery()
+}
+
 func TestLastCopyCanBeNamed(t *testing.T) {
 	w, survivor, pvc := preparedBesideSnapshot(t, networkDisks)
 	w.loseOriginal(survivor)

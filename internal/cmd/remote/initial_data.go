@@ -18,7 +18,7 @@ import (
 // RetainedVolumes returns the PVCs that outlive their clusters. It leaves out those that are being deleted.
 func RetainedVolumes(ctx context.Context, from client.Reader, options ...client.ListOption) ([]*corev1.PersistentVolumeClaim, error) {
 	var list corev1.PersistentVolumeClaimList
-	if err := from.List(ctx, &list, append(options, client.HasLabels{v1alpha2.LabelMember})...); err != nil {
+	if err := from.List(ctx, &list, append(options, client.HasLabels{v1alpha2.LabelClusterUID})...); err != nil {
 		return nil, fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
 	var retained []*corev1.PersistentVolumeClaim
@@ -33,12 +33,14 @@ func RetainedVolumes(ctx context.Context, from client.Reader, options ...client.
 // RetainedVolumeNames returns the PVCs that deleted clusters with the name of c have left. A user who may not list PVCs gets none:
 // if the cluster then waits, its status names them.
 func RetainedVolumeNames(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster) (names []string, _ error) {
-	pvcs, err := RetainedVolumes(ctx, from, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: c.Name})
+	pvcs, err := RetainedVolumes(ctx, from, client.InNamespace(c.Namespace))
 	if apierrors.IsForbidden(err) {
 		return nil, nil
 	}
 	for _, pvc := range pvcs {
-		names = append(names, pvc.Name)
+		if resource.ClusterNameOf(pvc) == c.Name {
+			names = append(names, pvc.Name)
+		}
 	}
 	slices.Sort(names)
 	return names, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -53,10 +52,8 @@ func (r *Reconciler) recordData(ctx context.Context, s *observe.State, observed 
 		return
 	}
 	for _, outdated := range s.OutdatedRecords() {
-		changed := outdated.Object.DeepCopyObject().(client.Object)
-		resource.SetDataRecord(changed, outdated.Wanted)
-		if err := kube.Patch(ctx, r.Client, outdated.Object, changed); err != nil && !kube.IsConflict(err) {
-			log.FromContext(ctx).Info("cannot record the state of the data yet", "object", changed.GetName(), "error", err)
+		if err := kube.Patch(ctx, r.Client, outdated.Object, outdated.Wanted); err != nil && !kube.IsConflict(err) {
+			log.FromContext(ctx).Info("cannot record the state of the data yet", "object", outdated.Object.GetName(), "error", err)
 		}
 	}
 }

@@ -43,7 +43,8 @@ func examineAll(ctx context.Context, s *cli.Session, args []string, all, live bo
 	}
 	d, err := examine(ctx, s, obs, key)
 	list.Items = append(list.Items, d)
-	list.addRetained(ctx, obs.Reader, nil, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: key.Name})
+	list.addRetained(ctx, obs.Reader, nil, client.InNamespace(key.Namespace))
+	list.Retained = slices.DeleteFunc(list.Retained, func(r RetainedData) bool { return r.Cluster != key.Name })
 	return list, err
 }
 

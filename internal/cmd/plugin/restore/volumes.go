@@ -56,7 +56,7 @@ func (r *restoreOptions) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	}
 	names := pvcNames(r.volumes)
 	r.note("the operator copies the newest data on %s, without modifying the source", strings.Join(names, ", "))
-	if last, _ := lastVolumes(all, members.Items, r.volumes[0].Labels[v1alpha2.LabelCluster]); len(last) > len(names) {
+	if last, _ := lastVolumes(all, members.Items, resource.ClusterNameOf(&r.volumes[0])); len(last) > len(names) {
 		r.note("newer writes may be on a PVC that you omitted; the cluster last used %s", strings.Join(pvcNames(last), ", "))
 	}
 	marks := map[string]copies.Mark{}
@@ -96,7 +96,7 @@ func lastVolumes(
 ) ([]corev1.PersistentVolumeClaim, error) {
 	var own []*corev1.PersistentVolumeClaim
 	for i := range all {
-		if all[i].Labels[v1alpha2.LabelCluster] == cluster {
+		if resource.ClusterNameOf(&all[i]) == cluster {
 			own = append(own, &all[i])
 		}
 	}
