@@ -5,11 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/inventory"
-
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -44,6 +46,9 @@ func (ro *RecoveryObserver) IsChosen(source *RecoverySource) bool {
 // currentRecord returns the record of a successor's PVC, with what its Pod and its original show now.
 func (ro *RecoveryObserver) currentRecord(pvc *corev1.PersistentVolumeClaim) resource.DataRecord {
 	record := resource.DataRecordOf(pvc)
+	if !record.IsRestored() && pvc == ro.ownPVCOfSuccessor() && resource.HasSpeculativeSuccessor(ro.cluster) {
+		record = ro.recordFromStatus()
+	}
 	if pod := ro.SuccessorPod(); pvc == ro.ownPVCOfSuccessor() && isRunning(pod) && !record.Restored.Opened {
 		record = ro.openedRecord(record, pod)
 	}
@@ -53,6 +58,17 @@ func (ro *RecoveryObserver) currentRecord(pvc *corev1.PersistentVolumeClaim) res
 		record.Group = wrong.Group
 	}
 	return record
+}
+
+// recordFromStatus stands in for a missing record: a speculative successor copies the data that the status offers.
+func (ro *RecoveryObserver) recordFromStatus() resource.DataRecord {
+	offered := ptr.Deref(ro.cluster.Status.QuorumLoss, v1alpha2.QuorumLossStatus{}).Data
+	if offered == nil {
+		return resource.DataRecord{}
+	}
+	at := plan.Position{ClusterID: offered.ClusterID, Revision: offered.Revision, CurrentAt: LossBoundOf(offered).CurrentAt}
+	mark := copies.Mark{Trust: copies.Trust(offered.Trust), Group: offered.Group}
+	return ro.RecordForCopyOf(plan.DataSource{Name: offered.Name, Position: at, Mark: mark})
 }
 
 func (ro *RecoveryObserver) openedRecord(record resource.DataRecord, pod *corev1.Pod) resource.DataRecord {

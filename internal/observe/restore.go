@@ -25,8 +25,8 @@ import (
 const defaultRevisionBump = 1_000_000_000
 
 // RevisionsOfRestore returns what a restore or a recovery adds to the revision of its data, and the lowest revision that it starts at.
-func RevisionsOfRestore(c *v1alpha2.EtcdCluster, now time.Time) (bump, floor int64) {
-	isFirstData := resource.ActiveRecovery(c) == nil || resource.IsInitialRestore(c)
+// A custom bump applies only to the first data of a cluster.
+func RevisionsOfRestore(c *v1alpha2.EtcdCluster, isFirstData bool, now time.Time) (bump, floor int64) {
 	if spec := resource.RestoreOf(c); isFirstData && spec != nil && ptr.Deref(spec.RevisionBump, defaultRevisionBump) != defaultRevisionBump {
 		return *spec.RevisionBump, 0
 	}
@@ -58,7 +58,7 @@ func (o *Observer) findRestoreSource(ctx context.Context, from client.Reader, s 
 		return s.readChosenVolumes(ctx, o.APIReader, *spec.Volumes)
 	}
 	found := &v1alpha2.MemberRestore{}
-	found.RevisionBump, found.MinRevision = RevisionsOfRestore(s.Cluster, o.Now())
+	found.RevisionBump, found.MinRevision = RevisionsOfRestore(s.Cluster, true, o.Now())
 	if up := spec.Upload; up != nil {
 		found.Upload = up.File
 		found.Artifact = &v1alpha2.SnapshotArtifact{Checksum: up.Checksum, StoredBytes: up.SizeBytes}

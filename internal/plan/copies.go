@@ -141,7 +141,7 @@ func (c Cluster) isSuperseded(name string) bool {
 	supersedes := func(o DataSource) bool {
 		isOpen := o.Name == r.Successor.Volume && r.Successor.State == SuccessorVerified
 		isUsable := o.Name != name && o.State == Read && (o.IsSound() || !left.IsSound())
-		isAsNew := o.Name == left.Original || o.endsLike(left.Position) || !left.isNewerThan(o)
+		isAsNew := o.Name == left.Original || o.endsLike(left.Position) || (o.ClusterID == left.ClusterID && !left.isNewerThan(o))
 		return (isOpen || o.IsBackup()) && isUsable && isAsNew
 	}
 	isEmpty := left.MightBeEmpty && left.State == Unreadable

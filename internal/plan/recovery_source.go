@@ -187,11 +187,14 @@ func chooseSource(c Cluster) (DataSource, Decision, bool) {
 	return newest, d, ok
 }
 
+// mustRead reports whether s matters. Wrong data does not, unless an orphaned member may write to it: that member has to be within reach.
+func (r Recovery) mustRead(s DataSource) bool { return r.mayUse(s) || (r.IsInitial && s.InUse) }
+
 // lacksNamedVolume reports whether a volume that the user has named is unreadable, and may have the last writes. For a serving cluster,
 // skipping it needs force. A new cluster does not know how many voters there were, so it skips none.
 func (c Cluster) lacksNamedVolume(newest DataSource) bool {
 	r := c.Recovery
-	isNeeded := func(s DataSource) bool { return s.State == Unreadable && r.mayUse(s) && (s.InUse || r.IsInitial) }
+	isNeeded := func(s DataSource) bool { return s.State == Unreadable && r.mustRead(s) && (s.InUse || r.IsInitial) }
 	mightLoseWrites := r.IsInitial || (r.HasDataSource && c.HasMemberList && !r.Force && !r.LossBoundOf(newest).Complete)
 	return mightLoseWrites && slices.ContainsFunc(r.Sources, isNeeded)
 }
@@ -236,7 +239,7 @@ func (c Cluster) maySkip(s DataSource) bool {
 	switch {
 	case s.Name == c.Recovery.ConfirmedLoss.Name:
 		return false
-	case !c.Recovery.mayUse(s):
+	case !c.Recovery.mustRead(s):
 		return true
 	case c.isSpare(s.Member):
 		return !isResponding(m) || c.Recovery.Force

@@ -89,7 +89,9 @@ func stopPreviousMember(c Cluster) (Decision, bool) {
 
 func successorProven(c Cluster, _ Member) string {
 	n := c.Recovery.Successor
-	hasUnusableSource := slices.ContainsFunc(c.Recovery.Sources, func(s DataSource) bool { return s.InUse && s.State != Read })
+	hasUnusableSource := slices.ContainsFunc(c.Recovery.Sources, func(s DataSource) bool {
+		return c.Recovery.mustRead(s) && (s.State == Unreadable || (s.InUse && s.State != Read))
+	})
 	if n.State < SuccessorFetching || n.State > SuccessorVerified || n.Outdated || hasUnusableSource {
 		return "the first new member is not ready to copy the data"
 	}

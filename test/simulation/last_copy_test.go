@@ -121,3 +121,38 @@ func TestRestoreOfOlderDataKeepsTheLastCopyAsPreviousData(t *testing.T) {
 		t.Errorf("the previous data is on %v, want %s", names, pvc)
 	}
 }
+
+// The revisions of two clusters say nothing about each other.
+func TestLastCopyOutlivesARequestForAnotherClustersSnapshot(t *testing.T) {
+	w := runningOn(t, networkDisks)
+	w.saveAndChange("foreign", func(st *v1alpha2.EtcdSnapshotStatus) {
+		st.Artifact.ClusterID = "abcdef"
+		st.Artifact.Revision = 1 << 60
+	})
+	w.runTurns(200)
+	w.loseOriginal(w.prepare())
+	w.request(v1alpha2.RecoverySpec{SnapshotRef: &corev1.LocalObjectReference{Name: "foreign"}})
+	w.waitFor("the request has a Pod", func() bool {
+		r := resource.ActiveRecovery(w.cluster())
+		return r != nil && r.Successor != nil && r.Successor.Grant != nil && !r.Successor.Speculative
+	})
+	w.change(func(s *clusterSpec) { s.Recovery.Cancel = true })
+	w.awaitPhase(v1alpha2.RecoveryFailed)
+	w.insistOnRecovery()
+}
+
+func TestLastCopyWithoutARecordOutlivesItsPod(t *testing.T) {
+	w, survivor, pvc := preparedBesideSnapshot(t, networkDisks)
+	w.loseVolumeOf(survivor)
+	w.deletePod(resource.PreviewPodName(w.cluster(), resource.PVCName(survivor)))
+	w.deletePod(resource.SuccessorName(w.cluster()))
+	claim := w.claimNamed(pvc)
+	resource.SetDataRecord(claim, resource.DataRecord{})
+	w.must(w.store.Update(t.Context(), claim))
+	w.syncCache()
+	w.runFor(3 * time.Minute)
+	if offered := w.status().QuorumLoss.Data; offered.Name != pvc {
+		t.Fatalf("the status offers %+v, want %s", offered, pvc)
+	}
+	w.insistOnRecovery()
+}

@@ -117,3 +117,37 @@ func TestOrphansServeWhileTheNewClusterCannotStart(t *testing.T) {
 		})
 	}
 }
+
+// revisionBump concerns only the first data of a cluster.
+func TestRecoveryIsPreparedAfterARestoreThatKeptTheRevisions(t *testing.T) {
+	x, voters := newOrphans(t)
+	c := x.cluster()
+	names := []string{resource.PVCName(voters[0]), resource.PVCName(voters[1]), resource.PVCName(voters[2])}
+	choice := resource.InitialDataRequest(c, &v1alpha2.RestoreSpec{Volumes: &names, RevisionBump: new(int64)}, "")
+	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, choice)
+	x.must(x.store.Update(t.Context(), c))
+	x.expectWithin(10*time.Minute, "the cluster is restored", func() bool { return isRecovered(x.world) })
+	x.runTurns(100)
+	x.prepare()
+	x.insistOnRecovery()
+}
+
+func TestNoOrphanStopsAfterAMistypedChoice(t *testing.T) {
+	x, voters := newOrphans(t)
+	x.chooseVolumes(voters...)
+	x.awaitPhase(v1alpha2.RecoveryStopping)
+	x.chooseVolumes(append(voters, "mistyped")...)
+	x.requireOrphansServe(3, "data-mistyped: it does not exist")
+	x.chooseVolumes(voters...)
+	x.awaitRestoredOrphans()
+}
+
+func TestOrphansServeWhileAWrongOneIsOutOfReach(t *testing.T) {
+	x, voters := newOrphans(t)
+	pvc := x.claimNamed(resource.PVCName(voters[0]))
+	resource.SetDataRecord(pvc, resource.DataRecord{Trust: v1alpha2.TrustOutvoted, Group: voters[0]})
+	x.must(x.store.Update(t.Context(), pvc))
+	x.powerOffNodeOf(voters[0])
+	x.chooseVolumes(voters...)
+	x.requireOrphansServe(2, "to choose other volumes")
+}

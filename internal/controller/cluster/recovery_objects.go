@@ -71,7 +71,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	restore := source.Restore.DeepCopy()
 	m.Spec.Restore = restore
 	restore.Prepared = true
-	restore.RevisionBump, restore.MinRevision = observe.RevisionsOfRestore(s.Cluster, r.Now())
+	restore.RevisionBump, restore.MinRevision = observe.RevisionsOfRestore(s.Cluster, resource.IsInitialRestore(s.Cluster), r.Now())
 	p := resource.SuccessorPlan{Member: m.Spec, Source: name, RemovedUsers: resource.RemovedUsers(s.Cluster)}
 	restore.Access, p.Root = s.Recovery().RestoredAccess(restore)
 	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent(s.Cluster)}
