@@ -8,6 +8,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -36,9 +37,11 @@ func (s *State) OutdatedRecords() (all []OutdatedRecord) {
 		}
 	}
 	marks := s.Marks()
+	r := resource.ActiveRecovery(s.Cluster)
+	isRetiring := r != nil && r.Phase == v1alpha2.RecoveryReplacing // the group that is retired last has not won a dispute
 	for _, m := range s.membersAndSpares() {
 		mark, isJudged := marks[m.Object.Name]
-		if !isJudged {
+		if !isJudged || isRetiring {
 			continue
 		}
 		if m.PVC != nil {

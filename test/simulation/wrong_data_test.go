@@ -137,6 +137,20 @@ func TestOnlyAUserEndsADispute(t *testing.T) {
 	p.awaitIntactRecovery()
 }
 
+func TestVolumesOfADisputeKeepTheirMarksThroughARestore(t *testing.T) {
+	p, intact, damaged := withDispute(t)
+	p.runTurns(20)
+	p.restoreVolumesOf(intact...)
+	p.awaitIntactRecovery()
+	slices.Sort(damaged)
+	want := resource.DataRecord{Trust: v1alpha2.TrustDisputed, Group: strings.Join(damaged, ", ")}
+	for _, name := range damaged {
+		if got := resource.DataRecordOf(p.claimNamed(resource.PVCName(name))); got != want {
+			t.Errorf("the PVC of %s records %+v, want %+v", name, got, want)
+		}
+	}
+}
+
 func TestWrongDataIsRecoveredOnlyByName(t *testing.T) {
 	p, wrong, intact := withOutvotedLeader(t)
 	for _, name := range intact {
