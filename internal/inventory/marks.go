@@ -105,11 +105,13 @@ func (marks Marks) OfSnapshot(c *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot)
 	artifact := ptr.Deref(o.Status.Artifact, v1alpha2.SnapshotArtifact{})
 	check := ptr.Deref(c.Status.Consistency, v1alpha2.ConsistencyCheck{})
 	source, isMember := marks[artifact.Member]
-	isFinal := recorded.IsWrong() && recorded.Trust != copies.GivenUp // a later repair of the member does not repair the snapshot
+	precedesAgreement := o.Status.CompletedAt.Before(LastAgreement(&check))
+	isOfPastDispute := recorded.Trust == copies.Disputed && recorded.Group != "" && precedesAgreement
+	isFinal := (recorded.IsWrong() && recorded.Trust != copies.GivenUp) || isOfPastDispute // a repair of the member does not repair it
 	isKept := recorded.Trust == copies.GivenUp || recorded.Group == "" || check.Verdict != v1alpha2.ConsistencyAgreed
 	switch {
 	case !isMember, artifact.ClusterID != c.Status.ClusterID, isFinal:
-	case !source.IsSound() && (!recorded.IsSound() || !o.Status.CompletedAt.Before(LastAgreement(&check))):
+	case !source.IsSound() && (!recorded.IsSound() || !precedesAgreement):
 		return source
 	case source.Trust == copies.Trusted && isKept:
 		return copies.Mark{}

@@ -45,6 +45,24 @@ func TestSnapshotSharesTheFateOfItsMember(t *testing.T) {
 	}
 }
 
+// The member had the losing data, and has received the leader's database since.
+func TestSnapshotOfADisputeStaysMarkedOnceAllVotersAgree(t *testing.T) {
+	o := snapshotOf("repaired", -time.Hour, "")
+	want := copies.Mark{Trust: copies.Disputed, Group: "repaired"}
+	resource.SetDataRecord(o, RecordOf(want))
+	for verdict, member := range map[v1alpha2.ConsistencyVerdict]copies.Trust{
+		v1alpha2.ConsistencyAgreed: copies.Trusted, v1alpha2.ConsistencyDiverged: copies.Trusted,
+		v1alpha2.ConsistencyUnclear: copies.Disputed,
+	} {
+		c := &v1alpha2.EtcdCluster{}
+		c.Status.ClusterID = "1"
+		c.Status.Consistency = &v1alpha2.ConsistencyCheck{Verdict: verdict, AgreedAt: &metav1.Time{Time: agreedAt}}
+		if got := (Marks{"repaired": {Trust: member}}).OfSnapshot(c, o); got != want {
+			t.Errorf("after the verdict %s: got %+v, want %+v", verdict, got, want)
+		}
+	}
+}
+
 func TestOnlyUnsoundSnapshotsOfTheArchiveAreAvoided(t *testing.T) {
 	right := snapshotOf("right", 0, "")
 	elsewhere := snapshotOf("elsewhere", 0, copies.Outvoted)
