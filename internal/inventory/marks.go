@@ -110,13 +110,22 @@ func (marks Marks) OfSnapshot(c *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot)
 	isFinal := (recorded.IsWrong() && recorded.Trust != copies.GivenUp) || isOfPastDispute // a repair of the member does not repair it
 	isKept := recorded.Trust == copies.GivenUp || recorded.Group == "" || check.Verdict != v1alpha2.ConsistencyAgreed
 	switch {
-	case !isMember, artifact.ClusterID != c.Status.ClusterID, isFinal:
+	case artifact.ClusterID != c.Status.ClusterID, isFinal:
+	case !isMember && wasOutvotedBy(c, artifact.Member, o.Status.CompletedAt): // an upload can outlast the member
+		return copies.Mark{Trust: copies.Outvoted, Group: artifact.Member}
+	case !isMember:
 	case !source.IsSound() && (!recorded.IsSound() || !precedesAgreement):
 		return source
 	case source.Trust == copies.Trusted && isKept:
 		return copies.Mark{}
 	}
 	return recorded
+}
+
+func wasOutvotedBy(c *v1alpha2.EtcdCluster, member string, at *metav1.Time) bool {
+	return slices.ContainsFunc(c.Status.Replacements, func(r v1alpha2.ReplacementRecord) bool {
+		return r.Member == member && r.Reason == v1alpha2.FailureDataDiverged && !at.Before(&r.Time)
+	})
 }
 
 // LastAgreement returns when all voters last held the same data, or nil. check may be nil.

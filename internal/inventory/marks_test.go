@@ -63,6 +63,25 @@ func TestSnapshotOfADisputeStaysMarkedOnceAllVotersAgree(t *testing.T) {
 	}
 }
 
+func TestSnapshotThatCompletesAfterItsMemberWasOutvotedAndRemoved(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{}
+	c.Status.ClusterID = "1"
+	c.Status.Consistency = &v1alpha2.ConsistencyCheck{Verdict: v1alpha2.ConsistencyAgreed, AgreedAt: &metav1.Time{Time: agreedAt}}
+	replacedAt := metav1.Time{Time: agreedAt.Add(-time.Minute)}
+	c.Status.Replacements = []v1alpha2.ReplacementRecord{
+		{Member: "wrong", Reason: v1alpha2.FailureDataDiverged, Time: replacedAt}, {Member: "moved", Reason: "Requested", Time: replacedAt},
+	}
+	for o, want := range map[*v1alpha2.EtcdSnapshot]copies.Trust{
+		snapshotOf("wrong", -time.Second, ""): copies.Outvoted,
+		snapshotOf("wrong", -time.Hour, ""):   copies.Unverified,
+		snapshotOf("moved", -time.Second, ""): copies.Unverified,
+	} {
+		if got := (Marks{}).OfSnapshot(c, o).Trust; got != want {
+			t.Errorf("of %s, at %s: got %q, want %q", o.Name, o.Status.CompletedAt, got, want)
+		}
+	}
+}
+
 func TestOnlyUnsoundSnapshotsOfTheArchiveAreAvoided(t *testing.T) {
 	right := snapshotOf("right", 0, "")
 	elsewhere := snapshotOf("elsewhere", 0, copies.Outvoted)
