@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -42,38 +43,44 @@ func (r *LastSnapshotReconciler) Reconcile(ctx context.Context, req reconcile.Re
 	if err := r.Client.List(ctx, &all, client.InNamespace(req.Namespace), kube.OfCluster(req.Name)); err != nil {
 		return reconcile.Result{}, fmt.Errorf("list EtcdSnapshots: %w", err)
 	}
-	if err := r.markSnapshots(ctx, cluster, all.Items); err != nil {
+	marks, err := r.readMarks(ctx, cluster, all.Items)
+	if err != nil {
 		return reconcile.Result{}, err
 	}
+	unrecorded := r.markSnapshots(ctx, cluster, marks, all.Items)
 	last, verified := newestSnapshots(cluster, all.Items)
 	r.updateMetrics(cluster, last, verified)
 	protected, err := r.readProtectedObjects(ctx, cluster, all.Items)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	return reconcile.Result{}, client.IgnoreNotFound(r.updateCluster(ctx, cluster, lastSnapshot(last), protected))
+	return reconcile.Result{}, errors.Join(unrecorded, client.IgnoreNotFound(r.updateCluster(ctx, cluster, lastSnapshot(last), protected)))
 }
 
-// markSnapshots records on each snapshot what is known about the member that it was taken from.
-func (r *LastSnapshotReconciler) markSnapshots(ctx context.Context, c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot) error {
+func (r *LastSnapshotReconciler) readMarks(
+	ctx context.Context, c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot,
+) (inventory.Marks, error) {
 	if len(all) == 0 {
-		return nil
+		return inventory.Marks{}, nil
 	}
-	marks, err := prerequisite.ReadMarks(ctx, r.Client, c)
-	if err != nil {
-		return err
-	}
+	return prerequisite.ReadMarks(ctx, r.Client, c)
+}
+
+// markSnapshots records on each snapshot what is known about the member that it was taken from. all gets the marks even if a write fails.
+func (r *LastSnapshotReconciler) markSnapshots(
+	ctx context.Context, c *v1alpha2.EtcdCluster, marks inventory.Marks, all []v1alpha2.EtcdSnapshot,
+) (failed error) {
 	for i := range all {
 		s := &all[i]
 		if mark := marks.OfSnapshot(c, s); mark != inventory.RecordedMark(s) {
 			before := s.DeepCopy()
 			resource.SetDataRecord(s, inventory.RecordOf(mark))
 			if err := kube.Patch(ctx, r.Client, before, s); client.IgnoreNotFound(err) != nil {
-				return fmt.Errorf("annotate EtcdSnapshot %s: %w", s.Name, err)
+				failed = errors.Join(failed, fmt.Errorf("annotate EtcdSnapshot %s: %w", s.Name, err))
 			}
 		}
 	}
-	return nil
+	return failed
 }
 
 // newestSnapshots returns the newest complete snapshot of a cluster, and the newest verified one; nil if there is none.

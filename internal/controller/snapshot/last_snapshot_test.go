@@ -34,6 +34,30 @@ func (w *world) metric(name, label, value string) float64 {
 	return 0
 }
 
+func TestRefusedMarkDoesNotKeepAWrongSnapshotAsTheLastOne(t *testing.T) {
+	w := worldWithStoredSnapshot(t, nil)
+	refusing := kubetest.Refuse[*v1alpha2.EtcdSnapshot](w.store, kubetest.Patch, kubetest.Forbidden("etcdsnapshots", "denied by a policy"))
+	r := &LastSnapshotReconciler{Client: refusing, APIReader: w.store, Metrics: w.Metrics}
+	demo := reconcile.Request{NamespacedName: types.NamespacedName{Namespace: "ns", Name: "demo"}}
+	s := &v1alpha2.EtcdSnapshot{}
+	w.change(s, "now", func() { s.Status.Artifact.Member = "demo-a" })
+	_, err := r.Reconcile(t.Context(), demo)
+	kubetest.Must(t, err)
+	m := &v1alpha2.EtcdMember{}
+	w.change(m, "demo-a", func() {
+		m.OwnerReferences = []metav1.OwnerReference{{Kind: "EtcdCluster", Name: "demo", UID: "u1", Controller: new(true)}}
+		m.Annotations = map[string]string{v1alpha2.AnnotationReplace: v1alpha2.ReplaceDiverged}
+	})
+	if _, err := r.Reconcile(t.Context(), demo); err == nil {
+		t.Error("the refused mark is not tried again")
+	}
+	c := &v1alpha2.EtcdCluster{}
+	kubetest.Must(t, w.store.Get(t.Context(), demo.NamespacedName, c))
+	if c.Status.LastSnapshot != nil {
+		t.Errorf("status.lastSnapshot is %+v", c.Status.LastSnapshot)
+	}
+}
+
 // The newest snapshot is the one with the highest revision. Among equal revisions, it is the one that was completed last.
 func TestLastSnapshotIsTheNewestCompleteOne(t *testing.T) {
 	w := worldWithStoredSnapshot(t, nil)
