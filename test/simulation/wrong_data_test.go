@@ -151,6 +151,26 @@ func TestVolumesOfADisputeKeepTheirMarksThroughARestore(t *testing.T) {
 	}
 }
 
+func TestDeletedEtcdMemberDoesNotEndADispute(t *testing.T) {
+	p, intact, damaged := withDispute(t)
+	p.change(func(s *clusterSpec) { s.Replicas = new(int32(0)) })
+	p.within(5*time.Minute, never)
+	p.watchdog.disabled = true // the EtcdMember is created again with the same name
+	for _, m := range p.members() {
+		if m.Name == intact[0] { // its PVC stays
+			m.Finalizers = nil
+			p.must(p.store.Update(t.Context(), &m))
+			p.must(p.store.Delete(t.Context(), &m))
+		}
+	}
+	for range 30 {
+		p.runTurns(1)
+		if got := resource.DataRecordOf(p.claimNamed(resource.PVCName(damaged[0]))); got.Trust != v1alpha2.TrustDisputed {
+			t.Fatalf("the PVC of %s records %q", damaged[0], got.Trust)
+		}
+	}
+}
+
 func TestWrongDataIsRecoveredOnlyByName(t *testing.T) {
 	p, wrong, intact := withOutvotedLeader(t)
 	for _, name := range intact {

@@ -46,6 +46,8 @@ func (e Evidence) judge(h Holder) copies.Mark {
 		return copies.Mark{Trust: copies.Disputed, Group: e.namesOf(group, h)}
 	case group >= 0 && slices.ContainsFunc(e.Holders, e.isGivenUp):
 		return copies.Mark{Trust: copies.Trusted}
+	case group >= 0 && h.Recorded.Trust == copies.Disputed: // the other group may have lost only its EtcdMembers
+		return h.Recorded
 	case group >= 0: // only its group is left
 		return copies.Mark{}
 	}
