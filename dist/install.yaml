@@ -3769,7 +3769,8 @@ spec:
                 properties:
                   agreedAt:
                     description: AgreedAt is when the last comparison began in which
-                      all voters held the same data.
+                      all voters held the same data, or else when the cluster was
+                      created.
                     format: date-time
                     type: string
                   checkedAt:

@@ -44,7 +44,7 @@ type ConsistencyCheck struct {
 	Revision int64 `json:"revision"`
 	// Verdict is Agreed, Diverged or Unclear.
 	Verdict ConsistencyVerdict `json:"verdict"`
-	// AgreedAt is when the last comparison began in which all voters held the same data.
+	// AgreedAt is when the last comparison began in which all voters held the same data, or else when the cluster was created.
 	// +optional
 	AgreedAt *metav1.Time `json:"agreedAt,omitempty"`
 

@@ -4,10 +4,9 @@ package inventory
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
-
-	"github.com/cozystack/etcd-operator/internal/plan/copies"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,17 +14,18 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Marks say which members' data can be trusted, by the names of the members. Every choice of data to copy reads them.
 type Marks map[string]copies.Mark
 
-// MarksOf judges the members of c.
+// MarksOf judges the members of c, and those that have lost their owner.
 func MarksOf(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdMember) Marks {
 	var members []Member
 	for i := range all {
-		if resource.ClusterUID(&all[i]) == c.UID {
+		if owner := resource.ClusterUID(&all[i]); owner == c.UID || owner == "" {
 			members = append(members, Member{Object: &all[i]})
 		}
 	}
@@ -110,6 +110,8 @@ func (marks Marks) OfSnapshot(c *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot)
 	isFinal := (recorded.IsWrong() && recorded.Trust != copies.GivenUp) || isOfPastDispute // a repair of the member does not repair it
 	isKept := recorded.Trust == copies.GivenUp || recorded.Group == "" || check.Verdict != v1alpha2.ConsistencyAgreed
 	switch {
+	case o.Status.Phase == v1alpha2.SnapshotStarted && marks.areAllUnsound(): // its member may be gone when the upload ends
+		return copies.Mark{Trust: copies.Disputed}
 	case artifact.ClusterID != c.Status.ClusterID, isFinal:
 	case !isMember && wasOutvotedBy(c, artifact.Member, o.Status.CompletedAt): // an upload can outlast the member
 		return copies.Mark{Trust: copies.Outvoted, Group: artifact.Member}
@@ -120,6 +122,10 @@ func (marks Marks) OfSnapshot(c *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot)
 		return copies.Mark{}
 	}
 	return recorded
+}
+
+func (marks Marks) areAllUnsound() bool {
+	return len(marks) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(marks)), copies.Mark.IsSound)
 }
 
 func wasOutvotedBy(c *v1alpha2.EtcdCluster, member string, at *metav1.Time) bool {

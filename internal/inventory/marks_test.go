@@ -82,6 +82,26 @@ func TestSnapshotThatCompletesAfterItsMemberWasOutvotedAndRemoved(t *testing.T) 
 	}
 }
 
+// The user may give its member up before the upload ends.
+func TestRunningSnapshotIsMarkedInADispute(t *testing.T) {
+	o := &v1alpha2.EtcdSnapshot{Status: v1alpha2.EtcdSnapshotStatus{Phase: v1alpha2.SnapshotStarted}}
+	for other, want := range map[copies.Trust]copies.Trust{copies.Disputed: copies.Disputed, copies.Trusted: copies.Unverified} {
+		marks := Marks{"a": {Trust: copies.Disputed}, "b": {Trust: other}}
+		if got := marks.OfSnapshot(&v1alpha2.EtcdCluster{}, o).Trust; got != want {
+			t.Errorf("beside a member that is %s: got %q, want %q", other, got, want)
+		}
+	}
+}
+
+func TestMemberWithoutAnOwnerKeepsItsMark(t *testing.T) {
+	m := v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Name: "wrong"}}
+	resource.SetDataRecord(&m, RecordOf(copies.Mark{Trust: copies.Outvoted}))
+	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{UID: "1"}}
+	if got := MarksOf(c, []v1alpha2.EtcdMember{m})["wrong"]; !got.IsWrong() {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestOnlyUnsoundSnapshotsOfTheArchiveAreAvoided(t *testing.T) {
 	right := snapshotOf("right", 0, "")
 	elsewhere := snapshotOf("elsewhere", 0, copies.Outvoted)

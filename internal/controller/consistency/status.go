@@ -1,6 +1,7 @@
 package consistency
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -32,7 +33,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found c
 		cluster.Status.Consistency = &v1alpha2.ConsistencyCheck{
 			CheckedAt: metav1.NewTime(begun), Revision: outcome.Revision, Verdict: v1alpha2.ConsistencyVerdict(outcome.Agreement),
 			Compared: formatIDs(outcome.Compared), Diverged: formatIDs(outcome.Diverged), Message: outcome.Message,
-			AgreedAt: agreedAt(outcome, before, s.MemberList, begun), Groups: disputedGroups(found, outcome, before),
+			AgreedAt: agreedAt(cluster, outcome, s.MemberList, begun), Groups: disputedGroups(found, outcome, before),
 			SnapshotsReceived: s.SnapshotsReceived(),
 		}
 		cluster.Status.CopiedFrom = s.WithRaftSnapshots(cluster.Status.CopiedFrom)
@@ -68,10 +69,11 @@ func disputedGroups(found, outcome consistency.Result, before *v1alpha2.Consiste
 	return groups
 }
 
-func agreedAt(outcome consistency.Result, before *v1alpha2.ConsistencyCheck, list *etcd.MemberList, begun time.Time) *metav1.Time {
+// agreedAt returns when all voters last held the same data. They did so when the cluster was created.
+func agreedAt(c *v1alpha2.EtcdCluster, outcome consistency.Result, list *etcd.MemberList, begun time.Time) *metav1.Time {
 	isMissing := func(m etcd.Member) bool { return !m.Learner && !slices.Contains(outcome.Majority(), m.ID) }
 	if slices.ContainsFunc(list.Members, isMissing) {
-		return inventory.LastAgreement(before)
+		return cmp.Or(inventory.LastAgreement(c.Status.Consistency), c.CreationTimestamp.DeepCopy())
 	}
 	return &metav1.Time{Time: begun}
 }
