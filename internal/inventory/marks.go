@@ -54,8 +54,8 @@ func Judge(c *v1alpha2.EtcdCluster, members []Member) Marks {
 		}
 		refusesToStart := o.Status.Failure != nil && o.Status.Failure.Reason == v1alpha2.FailureDataInconsistent
 		e.Holders = append(e.Holders, consistency.Holder{
-			Name: o.Name, ID: memberID(m), Voter: o.Status.IsVoter || o.Spec.Bootstrap, Recorded: recordedMark(m), Suspected: hasNewAlarm || refusesToStart,
-			GivenUp: o.Annotations[v1alpha2.AnnotationReplace] == v1alpha2.ReplaceDiverged,
+			Name: o.Name, ID: memberID(m), Voter: o.Status.IsVoter || o.Spec.Bootstrap, Recorded: recordedMark(m),
+			Suspected: hasNewAlarm || refusesToStart, GivenUp: o.Annotations[v1alpha2.AnnotationReplace] == v1alpha2.ReplaceDiverged,
 		})
 	}
 	return e.Judge()
@@ -101,21 +101,28 @@ func BestOf[T any](marks Marks, members []T, nameOf func(T) string) (best []T, i
 
 // OfSnapshot returns the mark of a snapshot. It shares the fate of its member, unless all voters have agreed since it was taken.
 func (marks Marks) OfSnapshot(c *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot) copies.Mark {
-	recorded := RecordedMark(o)
 	artifact := ptr.Deref(o.Status.Artifact, v1alpha2.SnapshotArtifact{})
-	check := ptr.Deref(c.Status.Consistency, v1alpha2.ConsistencyCheck{})
 	source, isMember := marks[artifact.Member]
-	precedesAgreement := o.Status.CompletedAt.Before(LastAgreement(&check))
-	isOfPastDispute := recorded.Trust == copies.Disputed && recorded.Group != "" && precedesAgreement
-	isFinal := (recorded.IsWrong() && recorded.Trust != copies.GivenUp) || isOfPastDispute // a repair of the member does not repair it
-	isKept := recorded.Trust == copies.GivenUp || recorded.Group == "" || check.Verdict != v1alpha2.ConsistencyAgreed
 	switch {
 	case o.Status.Phase == v1alpha2.SnapshotStarted && marks.areAllUnsound(): // its member may be gone when the upload ends
 		return copies.Mark{Trust: copies.Disputed}
-	case artifact.ClusterID != c.Status.ClusterID, isFinal:
-	case !isMember && wasOutvotedBy(c, artifact.Member, o.Status.CompletedAt): // an upload can outlast the member
+	case artifact.ClusterID != c.Status.ClusterID:
+	case isMember:
+		return followMember(ptr.Deref(c.Status.Consistency, v1alpha2.ConsistencyCheck{}), o, source)
+	case wasOutvotedBy(c, artifact.Member, o.Status.CompletedAt):
 		return copies.Mark{Trust: copies.Outvoted, Group: artifact.Member}
-	case !isMember:
+	}
+	return RecordedMark(o)
+}
+
+// followMember returns the mark of a snapshot whose member has the mark source.
+func followMember(check v1alpha2.ConsistencyCheck, o *v1alpha2.EtcdSnapshot, source copies.Mark) copies.Mark {
+	recorded := RecordedMark(o)
+	precedesAgreement := o.Status.CompletedAt.Before(LastAgreement(&check))
+	isOfPastDispute := recorded.Trust == copies.Disputed && recorded.Group != "" && precedesAgreement
+	isKept := recorded.Trust == copies.GivenUp || recorded.Group == "" || check.Verdict != v1alpha2.ConsistencyAgreed
+	switch {
+	case recorded.IsWrong() && recorded.Trust != copies.GivenUp, isOfPastDispute: // a repair of the member does not repair the snapshot
 	case !source.IsSound() && (!recorded.IsSound() || !precedesAgreement):
 		return source
 	case source.Trust == copies.Trusted && isKept:

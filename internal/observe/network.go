@@ -11,7 +11,8 @@ func (s *State) pendingPolicy() (isPending bool, refusal string) {
 	awaited := resource.AwaitedPolicy(s.Cluster)
 	st := &s.Cluster.Status
 	switch {
-	case awaited == nil, len(s.Members) > 0, st.ClusterID != "", resource.IsRebootstrapping(s.Cluster) && !resource.IsInitialRestore(s.Cluster):
+	case awaited == nil, len(s.Members) > 0, st.ClusterID != "",
+		resource.IsRebootstrapping(s.Cluster) && !resource.IsInitialRestore(s.Cluster):
 		return false, ""
 	case awaited.Reason == v1alpha2.ReasonPoliciesPending:
 		return true, ""

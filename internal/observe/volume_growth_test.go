@@ -35,7 +35,9 @@ func TestOnlyMemberThatAFullVolumeHasStoppedGetsRoom(t *testing.T) {
 }
 
 func TestNewVolumesAreAsLargeAsOneThatWasEnlargedByHand(t *testing.T) {
-	for _, tc := range []struct{ requested, capacity, want string }{{"2Gi", "2Gi", "2Gi"}, {"2Gi", "1Gi", "<nil>"}, {"1Gi", "500Gi", "<nil>"}} {
+	for _, tc := range []struct{ requested, capacity, want string }{
+		{"2Gi", "2Gi", "2Gi"}, {"2Gi", "1Gi", "<nil>"}, {"1Gi", "500Gi", "<nil>"},
+	} {
 		s := healthyState()
 		m := s.Members[0]
 		m.Object.Spec.Storage.Size = apiresource.MustParse("1Gi")

@@ -75,6 +75,11 @@ func (s DataSource) isNewerThan(other DataSource) bool {
 	return s.CurrentAt.After(other.CurrentAt)
 }
 
+// isAsNewAs reports whether s has all that other has. The revisions of two clusters do not show that.
+func (s DataSource) isAsNewAs(other DataSource) bool {
+	return s.Name == other.Original || s.endsLike(other.Position) || (s.ClusterID == other.ClusterID && !other.isNewerThan(s))
+}
+
 func (p Position) hasLongerLogThan(other Position) bool {
 	areLogs := p.Index > 0 && other.Index > 0 && p.ClusterID == other.ClusterID
 	return areLogs && (p.Term > other.Term || (p.Term == other.Term && p.Index > other.Index))
@@ -141,8 +146,7 @@ func (c Cluster) isSuperseded(name string) bool {
 	supersedes := func(o DataSource) bool {
 		isOpen := o.Name == r.Successor.Volume && r.Successor.State == SuccessorVerified
 		isUsable := o.Name != name && o.State == Read && (o.IsSound() || !left.IsSound())
-		isAsNew := o.Name == left.Original || o.endsLike(left.Position) || (o.ClusterID == left.ClusterID && !left.isNewerThan(o))
-		return (isOpen || o.IsBackup()) && isUsable && isAsNew
+		return (isOpen || o.IsBackup()) && isUsable && o.isAsNewAs(left)
 	}
 	isEmpty := left.MightBeEmpty && left.State == Unreadable
 	return isEmpty || c.IsResponding(left.OriginalMember) || slices.ContainsFunc(slices.Concat(r.Sources, r.Prepared), supersedes)

@@ -141,7 +141,8 @@ func interruptionsSection() string {
 A member does not respond while it restarts or is defragmented, and it delays writes while its data is compared. A restart needs no quorum
 if the member is down anyway, or if members reject each other's certificates.
 
-| Invariant | Meaning | Restart | Defragmentation of a full database | EtcdDefrag | kubectl etcd defrag | Comparison | Stop of an orphaned member |
+| Invariant | Meaning | Restart | Defragmentation of a full database | EtcdDefrag | kubectl etcd defrag | Comparison | ` +
+		"Stop of an orphaned member |" + `
 |---|---|---|---|---|---|---|---|
 `)
 	for _, inv := range interruptionInvariants {

@@ -106,7 +106,8 @@ func (o PreviousClusterSigns) otherVolumesAdvice() string {
 // then, so only the one with the newest data is still needed.
 func (c Cluster) successorQuotaAdvice() string {
 	r := c.Recovery
-	if !r.IsInitial || !slices.ContainsFunc(c.RefusedSteps, func(s RefusedStep) bool { return s.Step == CreateSuccessorVolume{} && s.ByQuota }) {
+	exceedsQuota := func(s RefusedStep) bool { return s.Step == CreateSuccessorVolume{} && s.ByQuota }
+	if !r.IsInitial || !slices.ContainsFunc(c.RefusedSteps, exceedsQuota) {
 		return ""
 	}
 	newest, _ := r.NewestData()

@@ -48,5 +48,6 @@ func (c Cluster) retainedQuotaAdvice() string {
 	if len(o.RetainedVolumes) == 0 || c.count(func(m Member) bool { return m.LacksVolumeQuota }) == 0 {
 		return ""
 	}
-	return "; the quota also counts the retained PVCs of a previous cluster: raise it, or see kubectl etcd -n " + o.Namespace + " doctor " + o.Name
+	return "; the quota also counts the retained PVCs of a previous cluster: raise it, or see " +
+		"kubectl etcd -n " + o.Namespace + " doctor " + o.Name
 }

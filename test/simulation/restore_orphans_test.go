@@ -33,7 +33,8 @@ func newOrphans(t *testing.T) (x *mixed, voters []string) {
 		}
 	}
 	x.must(x.store.Delete(t.Context(), x.cluster()))
-	x.must(x.store.Create(t.Context(), &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: demo.Name}, Spec: old.Spec}))
+	again := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: demo.Name}, Spec: old.Spec}
+	x.must(x.store.Create(t.Context(), again))
 	x.syncCache()
 	return x, voters
 }

@@ -60,7 +60,8 @@ func TestRestoreUsesWrongVolumesOnlyByName(t *testing.T) {
 			pvc.Annotations[v1alpha2.AnnotationData] = record
 			env.objects = append(env.objects, pvc)
 		}
-		if got := fmt.Sprint(env.run(t, "restore", "old", "--from", tc.from, "--like", "demo")); !strings.Contains(strings.Join(strings.Fields(got), " "), tc.want) {
+		got := fmt.Sprint(env.run(t, "restore", "old", "--from", tc.from, "--like", "demo"))
+		if !strings.Contains(strings.Join(strings.Fields(got), " "), tc.want) {
 			t.Errorf("%+v:\n%s", tc, got)
 		}
 	}

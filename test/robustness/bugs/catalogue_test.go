@@ -9,7 +9,8 @@ var (
 	storms      = []string{"./test/simulation/", "-run=TestRandomHistories/storm", "-failfast"}
 	memberSteps = []string{"./internal/plan/provision/", "-run=TestMemberDecisionsAreSafe"}
 
-	clumsyRecoveries = []string{"-exec=env HISTORIES=20 SIMULATION_SEED=1", "./test/simulation/", "-run=TestRandomHistories/copies", "-failfast"}
+	clumsyRecoveries = []string{"-exec=env HISTORIES=20 SIMULATION_SEED=1", "./test/simulation/",
+		"-run=TestRandomHistories/copies", "-failfast"}
 )
 
 // simulation runs one scenario with a fault at every write.
@@ -67,7 +68,8 @@ var bugs = []bug{
 		name:   "confirm-unseen",
 		breaks: "A removal is confirmed although etcd's member list was not read. The Pod and the volume of a voter are deleted.",
 		edits: []edit{
-			{planner + "member_remove.go", `!m.RemovalConfirmed() && c.HasMemberList && m.Role == Unlisted`, `!m.RemovalConfirmed() && m.Role == Unlisted`},
+			{planner + "member_remove.go", `!m.RemovalConfirmed() && c.HasMemberList && m.Role == Unlisted`,
+				`!m.RemovalConfirmed() && m.Role == Unlisted`},
 			{planner + "copies.go", `othersServe := c.HasMemberList && m.Role`, `othersServe := m.Role`},
 		},
 		suite: unsafeSteps, caughtBy: "internal/plan: no step is unsafe in any cluster",

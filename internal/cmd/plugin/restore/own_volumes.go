@@ -30,7 +30,8 @@ func (r *restoreOptions) useOwnVolumes(ctx context.Context, preview *recoveryPre
 	c := preview.cluster
 	own := ownVolumes{cluster: c}
 	for _, list := range []client.ObjectList{&own.pvcs, &own.members} {
-		if err := r.kube.List(ctx, list, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelClusterUID: string(c.UID)}); err != nil {
+		ofCluster := client.MatchingLabels{v1alpha2.LabelClusterUID: string(c.UID)}
+		if err := r.kube.List(ctx, list, client.InNamespace(c.Namespace), ofCluster); err != nil {
 			return fmt.Errorf("list the volumes of %s: %w", c.Name, err)
 		}
 	}

@@ -38,17 +38,21 @@ const (
 
 var fileExtensions = []string{".db", ".zst", ".gz", ".tgz", ".tar", ".bz2", ".zip", ".xz"}
 
+func looksLikeFile(from string) bool {
+	isPath := filepath.IsAbs(from) || strings.HasPrefix(from, "./") || strings.HasPrefix(from, "../")
+	return isPath || slices.Contains(fileExtensions, filepath.Ext(from))
+}
+
 // readFrom sets r.kind.
 func (r *restoreOptions) readFrom(ctx context.Context) {
 	isLocation := backup.IsLocation(r.from)
 	isPrefix := isLocation && strings.HasSuffix(r.from, "/") && !strings.HasPrefix(r.from, "pvc:")
-	isPath := filepath.IsAbs(r.from) || strings.HasPrefix(r.from, "./") || strings.HasPrefix(r.from, "../")
 	switch {
 	case isPrefix, r.point != pointFlags{}:
 		r.kind = fromArchive
 	case isLocation:
 		r.kind = fromLocation
-	case isPath, slices.Contains(fileExtensions, filepath.Ext(r.from)):
+	case looksLikeFile(r.from):
 		r.kind = fromFile
 	case r.inPlace && r.from == previousData:
 		r.kind = fromPrevious
