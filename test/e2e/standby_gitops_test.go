@@ -203,6 +203,7 @@ func TestStandbySwitchesThereAndBackUnderGitOps(t *testing.T) {
 	b.awaitTimeline()
 	a.commit(func() { a.follow(b) })
 	a.awaitCreated(old.UID)
+	a.runOffer("follow the archive in spec.bootstrap") // the old primary has retained its PVCs
 	b.commit(func() { b.setPassword("app", "app-3") })
 	b.await("the password has changed", func() { b.expectLogin(account{"app", "app-3"}, true) })
 	a.awaitFollowing(b.bucketCluster)
