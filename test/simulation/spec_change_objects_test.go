@@ -54,6 +54,8 @@ var historyFields = strings.Join([]string{
 	// Whether a member has bootstrapped or joined the cluster.
 	`\.spec\.(initialCluster|initialAuth|bootstrap|grant)\b|\[(enable-auth|scratch)\]|/safe-to-evict-local-volumes=`,
 	`=--(initial-cluster|initial-cluster-state|grant|first-data|watch-join)=`,
+	// Whether the members have been compared.
+	`\.io/data=`,
 	// The last restart request.
 	`(\.spec\.|/)start=|^EtcdMember .*/template=`,
 	// The node that a restarted member prefers, and the nodes that a replacement avoids.
