@@ -27,13 +27,14 @@ func (r *randomHistory) recoverClumsily() {
 		r.processOf(voters[1]).Corrupt()
 		r.expectWithin(26*time.Hour, "the verdict", func() bool { return r.verdict() == v1alpha2.ConsistencyDiverged })
 		r.tryToMoveLeader(voters[1])
-		r.runTurns(50)
+		r.loseVolumeOf(voters[2])
+		r.runTurns(50) // the wrong member leads until the end, so no other log is longer
 		r.kubelet.stoppedMember = voters[1]
 		r.stopPod(voters[1])
 	} else {
 		r.loseVolumeOf(voters[1])
+		r.loseVolumeOf(voters[2])
 	}
-	r.loseVolumeOf(voters[2])
 	r.within(5*time.Minute, func() bool { return isPrepared(r.world) })
 	if isPrepared(r.world) && r.rng.IntN(4) > 0 {
 		r.logf("%s loses its data", voters[0])
