@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // serveRevision makes the cluster available with an ID and a revision. Later snapshots have them.
@@ -54,6 +55,19 @@ func TestASnapshotOfTheEmptyClusterDoesNotReplaceTheFirstOne(t *testing.T) {
 	w.serveRevision("a", 2)
 	w.skipTo(7 * time.Hour)
 	NewWithT(t).Expect(w.listSnapshots()).To(Equal("14:00C 15:00C"))
+}
+
+func TestAWrongFirstSnapshotIsTakenAgain(t *testing.T) {
+	w := newWorld(t, "@every 6h", nil)
+	w.serveRevision("a", 2)
+	w.skipTo(0)
+	first := w.snapshots()[0]
+	resource.SetDataRecord(&first, resource.DataRecord{Trust: v1alpha2.TrustGivenUp})
+	kubetest.Must(t, w.store.Update(t.Context(), &first))
+	w.skipTo(time.Minute)
+	w.skipTo(time.Hour)
+	w.skipTo(2 * time.Hour)
+	NewWithT(t).Expect(w.listSnapshots()).To(Equal("08:00C 09:00C"))
 }
 
 func TestASuspendedScheduleTakesNoFirstSnapshot(t *testing.T) {

@@ -16,17 +16,21 @@ const (
 	firstRetry = 15 * time.Minute
 )
 
-// takeFirstSnapshot takes a snapshot if the schedule has none of the cluster's data. With continuous backup, takeBase does that.
+// takeFirstSnapshot takes a snapshot if the schedule has none of the cluster's data, or only wrong ones.
+// With continuous backup, takeBase does that.
 func takeFirstSnapshot(s Schedule) (ScheduleDecision, bool) {
 	canTake := s.takesRuns() && !s.ClusterPaused && !s.Obstacle.isBlocking() && s.CreateRefusal == ""
 	if !canTake || !s.ClusterHasData || s.Continuous || len(s.activeInStore()) > 0 {
 		return ScheduleDecision{}, false
 	}
 	failedRecently := func(o ScheduledSnapshot) bool {
-		return o.Failed && o.InStore && s.Now.Sub(o.EndedAt).Abs() < firstRetry
+		hasFailed := o.Failed || (o.First && o.Mark.IsWrong())
+		return hasFailed && o.InStore && s.Now.Sub(o.EndedAt).Abs() < firstRetry
 	}
 	// A lagging member may send an empty first snapshot. It counts, so that first snapshots never follow each other.
-	hasData := func(o ScheduledSnapshot) bool { return o.OfCluster && (o.Revision != EmptyRevision || o.First) }
+	hasData := func(o ScheduledSnapshot) bool {
+		return o.OfCluster && !o.Mark.IsWrong() && (o.Revision != EmptyRevision || o.First)
+	}
 	if slices.ContainsFunc(s.Snapshots, failedRecently) || slices.ContainsFunc(s.Completed(), hasData) {
 		return ScheduleDecision{}, false
 	}
