@@ -5,13 +5,12 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/inventory"
-
 	"github.com/sourcegraph/conc"
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 

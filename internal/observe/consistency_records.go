@@ -3,15 +3,14 @@ package observe
 import (
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/inventory"
-	"github.com/cozystack/etcd-operator/internal/plan/copies"
-
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
 )
 
 // BytesInUse returns the largest dbSizeInUse of a member in the status.

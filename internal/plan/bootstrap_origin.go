@@ -128,7 +128,7 @@ func (p PreviousCluster) describe() string {
 	if p.OfLastMembers {
 		return "the data of the cluster from " + p.Created
 	}
-	return "older data of the cluster from " + p.Created + ", whose last PVCs are gone"
+	return "the remaining data of the cluster from " + p.Created + ", whose last PVCs are gone"
 }
 
 // hasOneHistory reports whether it is clear which volumes have the newest data. Of two clusters, the later one may have started empty.

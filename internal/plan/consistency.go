@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
-
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
-
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )

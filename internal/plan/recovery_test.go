@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/copies"
-
 	"github.com/cockroachdb/datadriven"
+
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
 )
 
 // recoveryWords are the arguments of a scenario that concern a recovery, and have no value.

@@ -8,11 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan/consistency"
-	"github.com/cozystack/etcd-operator/internal/plan/copies"
-
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 

@@ -34,11 +34,14 @@ func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 		"old --from pvc/a":                   "use --from volumes",
 		"old --from data-old-1":              "use --from volumes",
 		"twice --from volumes":               "--from volume/d",
+		"lost --from volumes":                "--from volume/left",
 		"demo --in-place --from volume/a":    `demo has no PVC named "a"`,
 	} {
 		env, aside := restoreEnv(nil), retainedPVC("aside", "old", "1")
 		aside.Labels[v1alpha2.LabelSetAside] = v1alpha2.SetAsideRecovered
-		env.objects = append(env.objects, aside, retainedPVC("a", "old", "1"), retainedPVC("b", "old", "1"),
+		left := retainedPVC("left", "lost", "4")
+		left.Labels[v1alpha2.LabelSetAside] = v1alpha2.SetAsideRecovered
+		env.objects = append(env.objects, aside, left, retainedPVC("a", "old", "1"), retainedPVC("b", "old", "1"),
 			retainedPVC("c", "twice", "2"), retainedPVC("d", "twice", "3"),
 			&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "bare"}})
 		if got := fmt.Sprint(env.run(t, strings.Fields("restore "+args)...)); !strings.Contains(got, want) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
-
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )

@@ -138,8 +138,12 @@ func createdText(s Snapshot) string {
 	if s.Artifact.Duration != nil {
 		took = " after " + ui.Duration(s.Artifact.Duration.Duration)
 	}
-	return fmt.Sprintf("%s is complete%s: %s, revision %s, stored at %s and read back\n", s.Name, took, bytesize.Format(s.Artifact.SizeBytes),
+	text := fmt.Sprintf("%s is complete%s: %s, revision %s, stored at %s and read back\n", s.Name, took, bytesize.Format(s.Artifact.SizeBytes),
 		ui.Number(s.Artifact.Revision), printable.Line(s.URI))
+	if s.Doubt != "" {
+		text += "Warning: its values may be wrong: " + printable.Line(s.Doubt) + ".\n"
+	}
+	return text
 }
 
 // DefaultSpec returns the spec of the EtcdSnapshot that "snapshot create" makes without flags.

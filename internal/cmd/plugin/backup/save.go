@@ -10,14 +10,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/inventory"
-
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/snapshot/checksum"
 )

@@ -63,6 +63,10 @@ func describeComparison(o *remote.Observation, outcome consistency.Result) strin
 	for _, m := range o.PlannerInput.Members {
 		text += fmt.Sprintf("\n  %x is %s", m.ID, m.Name)
 	}
+	if check := o.Cluster.Status.Consistency; check != nil && len(check.Groups) > 0 {
+		return text + "\nThe operator has found a difference too. For the next step, run:" +
+			"\n  kubectl etcd -n " + o.Cluster.Namespace + " status " + o.Cluster.Name
+	}
 	return text + "\nThe operator acts after its own next comparison. To start that now, request the replacement of a member that differs:" +
 		"\n  kubectl -n " + o.Cluster.Namespace + " annotate etcdmember NAME " + v1alpha2.AnnotationReplace + "=true"
 }

@@ -8,11 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/plan/copies"
-
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
 )
 
 // sourceKind is what --from stands for. Only readFrom decides that, for "restore" and for "recover".

@@ -8,9 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/inventory"
-	"github.com/cozystack/etcd-operator/internal/plan/copies"
-
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -18,6 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/inventory"
+	"github.com/cozystack/etcd-operator/internal/plan/copies"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -100,21 +99,30 @@ func lastVolumes(
 			own = append(own, &all[i])
 		}
 	}
-	groups := slices.DeleteFunc(resource.GroupByCluster(own), func(v resource.ClusterVolumes) bool { return !v.OfLastMembers })
-	switch len(groups) {
-	case 0:
+	groups := resource.GroupByCluster(own)
+	switch {
+	case len(groups) == 0:
 		return nil, fmt.Errorf("there is no retained PVC of a cluster named %s: name others with --from volume/PVC", cluster)
-	case 1:
-		return namedVolumes(all, groups[0].Newest)
+	case !groups[0].OfLastMembers:
+		return nil, fmt.Errorf("the PVCs of the last members of %s are gone, but others have data. Choose one:\n%s",
+			cluster, volumeChoices(groups, members))
 	}
+	groups = slices.DeleteFunc(groups, func(v resource.ClusterVolumes) bool { return !v.OfLastMembers })
+	if len(groups) > 1 {
+		return nil, fmt.Errorf("%d clusters with the name %s have volumes, and a later one may have started empty. Choose one:\n%s",
+			len(groups), cluster, volumeChoices(groups, members))
+	}
+	return namedVolumes(all, groups[0].Newest)
+}
+
+func volumeChoices(groups []resource.ClusterVolumes, members []v1alpha2.EtcdMember) string {
 	var choices []string
 	for _, g := range groups {
 		choices = append(choices, fmt.Sprintf("created %s, %s: --from %s%s",
 			ui.Time(g.Created), useOf(g.Newest, members), volumePrefix, strings.Join(g.Newest, ",")))
 	}
 	slices.Sort(choices)
-	return nil, fmt.Errorf("%d clusters with the name %s have volumes, and a later one may have started empty. Choose one:\n%s",
-		len(groups), cluster, strings.Join(choices, "\n"))
+	return strings.Join(choices, "\n")
 }
 
 // useOf says who uses the volumes of one cluster.
