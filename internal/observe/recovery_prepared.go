@@ -18,12 +18,12 @@ import (
 // A successor's PVC is a copy of the cluster's data from the moment that it is created. It records the position of its source, so it stays
 // a data source without its Pod and without the status. If it may be the newest copy, the planner sets it aside instead of deleting it.
 
-// RecordForCopyOf returns the record of a PVC that a successor restores source on. It is zero if a user has named unrelated data.
+// RecordForCopyOf returns the record of a PVC that a successor restores source on. For unrelated data, it has only the name.
 func (ro *RecoveryObserver) RecordForCopyOf(source plan.DataSource) resource.DataRecord {
 	id := ro.cluster.Status.ClusterID
 	r := resource.ActiveRecovery(ro.cluster)
 	if id == "" || (r != nil && resource.HasDataSource(r.Request) && source.ClusterID != id) {
-		return resource.DataRecord{}
+		return resource.DataRecord{Restored: resource.RestoredData{From: source.Name}}
 	}
 	record := inventory.RecordOf(source.Mark)
 	record.Restored = resource.RestoredData{
@@ -46,11 +46,11 @@ func (ro *RecoveryObserver) IsChosen(source *RecoverySource) bool {
 // currentRecord returns the record of a successor's PVC, with what its Pod and its original show now.
 func (ro *RecoveryObserver) currentRecord(pvc *corev1.PersistentVolumeClaim) resource.DataRecord {
 	record := resource.DataRecordOf(pvc)
-	if !record.IsRestored() && pvc == ro.ownPVCOfSuccessor() && resource.HasSpeculativeSuccessor(ro.cluster) {
+	if record == (resource.DataRecord{}) && pvc == ro.ownPVCOfSuccessor() && resource.HasSpeculativeSuccessor(ro.cluster) {
 		record = ro.recordFromStatus()
 	}
-	if pod := ro.SuccessorPod(); pvc == ro.ownPVCOfSuccessor() && isRunning(pod) && !record.Restored.Opened {
-		record = ro.openedRecord(record, pod)
+	if pod := ro.SuccessorPod(); pvc == ro.ownPVCOfSuccessor() && pod != nil && !record.Restored.Opened {
+		record = ro.recordOfPod(record, pod)
 	}
 	if m := ro.memberWithVolume(record.Restored.From); m != nil && ro.marks[m.Object.Name].IsWrong() {
 		wrong := inventory.RecordOf(ro.marks[m.Object.Name])
@@ -71,16 +71,17 @@ func (ro *RecoveryObserver) recordFromStatus() resource.DataRecord {
 	return ro.RecordForCopyOf(plan.DataSource{Name: offered.Name, Position: at, Mark: mark})
 }
 
-func (ro *RecoveryObserver) openedRecord(record resource.DataRecord, pod *corev1.Pod) resource.DataRecord {
+// recordOfPod adds what the Pod restores. A request may have changed the source since the PVC was created.
+func (ro *RecoveryObserver) recordOfPod(record resource.DataRecord, pod *corev1.Pod) resource.DataRecord {
 	given, _ := resource.SuccessorPlanOf(pod)
 	source := plan.DataSource{Name: cmp.Or(given.Source, resource.SenderOf(pod).Source)}
 	if found := ro.FindRecoverySource(source.Name); found != nil {
 		source = found.DataSource
 	}
-	if record.Restored.From != source.Name {
+	if source.Name != "" && record.Restored.From != source.Name {
 		record = ro.RecordForCopyOf(source)
 	}
-	if !record.IsRestored() {
+	if !record.IsRestored() || !isRunning(pod) {
 		return record
 	}
 	at := &record.Restored

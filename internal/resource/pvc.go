@@ -37,7 +37,7 @@ func MarkPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	setAdded(pvc, m.Spec.AdditionalMetadata)
 	SetLabels(PVC(m), pvc)
 	preventPruning(pvc)
-	if DataRecordOf(pvc).IsRestored() { // the member changes that data from now on
+	if DataRecordOf(pvc).Restored != (RestoredData{}) { // the member changes that data from now on
 		SetDataRecord(pvc, DataRecord{})
 	}
 	for key, value := range map[string]string{

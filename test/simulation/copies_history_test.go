@@ -68,11 +68,15 @@ func (h *history) mistypeRestore(*v1alpha2.EtcdMember) {
 		v1alpha2.RecoverySpec{Source: &v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups-saved", SubPath: "mistyped"}}}))
 }
 
-// cancelRestore requests the older snapshot, and cancels as soon as the request has a successor of its own.
+// cancelRestore requests the older snapshot, and cancels as soon as a Pod restores it.
 func (r *randomHistory) cancelRestore(*v1alpha2.EtcdMember) {
-	before := resource.SuccessorName(r.cluster())
 	r.restoreSnapshot(nil)
-	r.within(10*time.Second, func() bool { return resource.SuccessorName(r.cluster()) != before })
+	r.within(10*time.Second, func() bool {
+		return slices.ContainsFunc(r.livePods(), func(pod corev1.Pod) bool {
+			given, _ := resource.SuccessorPlanOf(&pod)
+			return given.Source == "saved"
+		})
+	})
 	r.logf("the request is cancelled")
 	r.change(func(s *clusterSpec) { s.Recovery.Cancel = true })
 }

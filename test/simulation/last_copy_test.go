@@ -156,3 +156,23 @@ func TestLastCopyWithoutARecordOutlivesItsPod(t *testing.T) {
 	}
 	w.insistOnRecovery()
 }
+
+// A request takes over a successor that a preparation has only begun.
+func TestCopyOfAnotherClustersSnapshotIsNeverOffered(t *testing.T) {
+	for name, hasVolume := range map[string]bool{"before its PVC": false, "before its Pod": true} {
+		t.Run(name, func(t *testing.T) {
+			w := runningOn(t, networkDisks)
+			w.saveAndChange("foreign", func(st *v1alpha2.EtcdSnapshotStatus) { st.Artifact.ClusterID = "abcdef" })
+			voters := w.members()
+			w.loseVolumeOf(voters[1].Name)
+			w.loseVolumeOf(voters[2].Name)
+			pvc := func() *corev1.PersistentVolumeClaim { return w.claimNamed(resource.PVCName(resource.SuccessorName(w.cluster()))) }
+			w.waitFor("a successor", func() bool { return resource.HasSpeculativeSuccessor(w.cluster()) && (pvc() != nil) == hasVolume })
+			w.request(v1alpha2.RecoverySpec{SnapshotRef: &corev1.LocalObjectReference{Name: "foreign"}})
+			w.waitFor("its Pod is recorded", func() bool { return resource.SuccessorOf(w.cluster()).Grant != nil })
+			if record := resource.DataRecordOf(pvc()); record.IsRestored() {
+				t.Errorf("the PVC counts as a copy of the cluster's data: %+v", record)
+			}
+		})
+	}
+}
