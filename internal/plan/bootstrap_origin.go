@@ -167,8 +167,9 @@ func (c Cluster) ExpectsEarlierData() bool {
 	return reason != "" || c.Origin.Choice == InitialDataChoice(c.Origin.UID, true)
 }
 
+// annotateCommand names a field manager, because Flux undoes the edits of kubectl's own.
 func (o PreviousClusterSigns) annotateCommand(fromSnapshot bool) string {
-	return fmt.Sprintf("kubectl -n %s annotate --overwrite etcdcluster %s %s=%s",
+	return fmt.Sprintf("kubectl -n %s annotate --overwrite --field-manager=etcd-plugin etcdcluster %s %s=%s",
 		o.Namespace, o.Name, startWithAnnotation, InitialDataChoice(o.UID, fromSnapshot))
 }
 
