@@ -166,7 +166,9 @@ func TestCopyOfAnotherClustersSnapshotIsNeverOffered(t *testing.T) {
 			voters := w.members()
 			w.loseVolumeOf(voters[1].Name)
 			w.loseVolumeOf(voters[2].Name)
-			pvc := func() *corev1.PersistentVolumeClaim { return w.claimNamed(resource.PVCName(resource.SuccessorName(w.cluster()))) }
+			pvc := func() *corev1.PersistentVolumeClaim {
+				return w.claimNamed(resource.PVCName(resource.SuccessorName(w.cluster())))
+			}
 			w.waitFor("a successor", func() bool { return resource.HasSpeculativeSuccessor(w.cluster()) && (pvc() != nil) == hasVolume })
 			w.request(v1alpha2.RecoverySpec{SnapshotRef: &corev1.LocalObjectReference{Name: "foreign"}})
 			w.waitFor("its Pod is recorded", func() bool { return resource.SuccessorOf(w.cluster()).Grant != nil })

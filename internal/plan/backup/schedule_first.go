@@ -23,19 +23,21 @@ func takeFirstSnapshot(s Schedule) (ScheduleDecision, bool) {
 	if !canTake || !s.ClusterHasData || s.Continuous || len(s.activeInStore()) > 0 {
 		return ScheduleDecision{}, false
 	}
-	failedRecently := func(o ScheduledSnapshot) bool {
-		hasFailed := o.Failed || (o.First && o.Mark.IsWrong())
-		return hasFailed && o.InStore && s.Now.Sub(o.EndedAt).Abs() < firstRetry
-	}
 	// A lagging member may send an empty first snapshot. It counts, so that first snapshots never follow each other.
 	hasData := func(o ScheduledSnapshot) bool {
 		return o.OfCluster && !o.Mark.IsWrong() && (o.Revision != EmptyRevision || o.First)
 	}
-	if slices.ContainsFunc(s.Snapshots, failedRecently) || slices.ContainsFunc(s.Completed(), hasData) {
+	if slices.ContainsFunc(s.Snapshots, s.hasFailedRecently) || slices.ContainsFunc(s.Completed(), hasData) {
 		return ScheduleDecision{}, false
 	}
 	return ScheduleDecision{Step: TakeFirstSnapshot{}, Reason: reasons.SnapshotCreated,
 		Message: "taking a first snapshot: the cluster has data, and the schedule has no snapshot of it"}, true
+}
+
+// hasFailedRecently counts a wrong first snapshot as failed: the next one may be wrong too.
+func (s Schedule) hasFailedRecently(o ScheduledSnapshot) bool {
+	hasFailed := o.Failed || (o.First && o.Mark.IsWrong())
+	return hasFailed && o.InStore && s.Now.Sub(o.EndedAt).Abs() < firstRetry
 }
 
 // withoutLoneFirsts returns the snapshots, except each first one that is the only complete snapshot of its cluster. Retention ignores
