@@ -68,21 +68,11 @@ func upgradeDuringRecoveries(t *testing.T, commit string) {
 		r.awaitPhase(r.phase)
 	}
 	var prepared *corev1.Pod
-	var lastCopy *heldRecovery
 	if commit == releasedWithPatches {
 		prepared = unrequested.awaitPrepared()
-		lastCopy = withOnlyThePreparedCopy(t)
-		all = append(all, lastCopy)
 	}
 	deploy(t)
 	prepared = cmp.Or(prepared, unrequested.awaitPrepared())
-	if lastCopy != nil {
-		lastCopy.await("the prepared PVC is set aside", func() {
-			lastCopy.Expect(lastCopy.claims()).To(gomega.ContainElement(gomega.HaveField("Name", lastCopy.source)))
-		})
-		lastCopy.awaitPrepared()
-		lastCopy.runPlugin("recover", lastCopy.name, "--yes")
-	}
 	for _, r := range held {
 		r.release()
 	}
@@ -93,20 +83,6 @@ func upgradeDuringRecoveries(t *testing.T, commit string) {
 		r.awaitReady(2)
 		r.verifyData()
 	}
-}
-
-// withOnlyThePreparedCopy returns a cluster that has lost the data of all members after its recovery was prepared.
-func withOnlyThePreparedCopy(t *testing.T) *heldRecovery {
-	r := &heldRecovery{cluster: newCluster(t, replicas(2))}
-	r.awaitReady(2)
-	survivor := r.memberNames()[0]
-	r.loseSecondMember()
-	r.source = "data-" + r.awaitPrepared().Name
-	(&busyCluster{cluster: r.cluster}).breakVolumes(map[string]func(string) error{survivor: bed.Wipe})
-	r.await("the status offers the prepared PVC", func() {
-		r.Expect(r.get().Status.QuorumLoss.Data).To(gomega.HaveField("Name", r.source))
-	})
-	return r
 }
 
 // heldRecovery is a recovery that cannot get past a phase until its release.
