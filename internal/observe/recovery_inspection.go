@@ -32,7 +32,11 @@ func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 	}
 	source.setDelay(source.senderPod)
 	source.setDelay(source.inspectionPod)
-	if source.inspectionPod != nil && source.Kind == plan.OnVolume {
+	source.isOutdated = ro.isPreviewOutdated(source)
+	switch {
+	case source.isOutdated: // until another Pod has read the volume
+		source.State = plan.Reading
+	case source.inspectionPod != nil && source.Kind == plan.OnVolume:
 		source.setInspection(source.inspectionPod)
 		ro.checkChosenVolume(source)
 	}
@@ -65,6 +69,17 @@ func (ro *RecoveryObserver) currentPreview(source *RecoverySource) *corev1.Pod {
 		return nil
 	}
 	return pod
+}
+
+// isPreviewOutdated reports whether the volume was damaged after its inspection. A request needs no such check: it inspects the volume
+// again when the member has stopped.
+func (ro *RecoveryObserver) isPreviewOutdated(source *RecoverySource) bool {
+	m := findMember(ro.membersAndSpares, source.Member)
+	if resource.ActiveRecovery(ro.cluster) != nil || source.inspectionPod == nil || m == nil {
+		return false
+	}
+	f := m.Object.Status.Failure
+	return f != nil && f.Since != nil && plan.IsInspectionOutdated(source.inspectionPod.CreationTimestamp.Time, f.Reason, f.Since.Time)
 }
 
 func (s *RecoverySource) setDelay(pod *corev1.Pod) {

@@ -28,6 +28,7 @@ type RecoverySource struct {
 
 	inspectionPod, senderPod *corev1.Pod
 	isLocked                 bool // etcd was running on it during the inspection
+	isOutdated               bool // it was damaged after the inspection
 }
 
 // FindRecoverySource returns the data source with this name, or nil.

@@ -128,7 +128,7 @@ func (ro *RecoveryObserver) needsInspectionPod(pod *corev1.Pod) bool {
 		isAwaited := source.State == plan.NotRead || source.State == plan.Reading
 		switch pod {
 		case source.inspectionPod:
-			return source.Kind == plan.OnVolume || !isRunning(to)
+			return !source.isOutdated && (source.Kind == plan.OnVolume || !isRunning(to))
 		case source.senderPod:
 			return source.State != plan.Unreadable && (source.InUse || isAwaited || !isRunning(to))
 		}

@@ -13,6 +13,11 @@ type Preview struct {
 	IsOtherConfirmed bool // the user has confirmed another data source
 }
 
+// IsInspectionOutdated reports whether a member's data has become unusable since an inspection of its volume began.
+func IsInspectionOutdated(began time.Time, failure string, failingSince time.Time) bool {
+	return evidenceFor(failure).Damage.DataUnusable() && failingSince.After(began)
+}
+
 // IsCurrent reports whether another inspection would have the same result.
 func (p Preview) IsCurrent() bool {
 	switch p.State {

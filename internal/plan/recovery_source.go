@@ -48,6 +48,8 @@ const readingTimeout = time.Minute
 
 func (s DataSource) isPending() bool { return s.State == NotRead || s.State == Reading }
 
+func (s DataSource) isLate() bool { return s.ReadingFor >= readingTimeout }
+
 // isSilent reports whether s is a member that has not reported its revision. It may be ahead of all other data sources.
 func (s DataSource) isSilent() bool { return s.Kind == InMember && s.Revision == 0 }
 
@@ -203,20 +205,24 @@ func (c Cluster) lacksNamedVolume(newest DataSource) bool {
 // (suffices), it waits at most readingTimeout for a volume that maySkip accepts.
 func awaitReading(c Cluster, newest DataSource, suffices bool) (Decision, bool) {
 	for _, s := range c.Recovery.Sources {
-		isLate := s.ReadingFor >= readingTimeout
-		isKnownAsOlder := s.Original != "" && (s.Original == newest.Name || !s.isNewerThan(newest))
 		switch {
-		case !s.isPending(), c.isOnNodeOff(s), suffices && isKnownAsOlder, suffices && c.maySkip(s) && (isLate || s.InUse):
+		case !s.isPending(), c.isOnNodeOff(s), suffices && c.isDispensable(s, newest):
 			continue
 		case s.State == NotRead:
 			return readSource(s) // Kubernetes has refused this step; the caller reports why
-		case isLate:
+		case s.isLate():
 			advice, obstacle := c.skipAdvice(s, suffices)
 			return obstacle.mark(c.awaitInRecovery("reading " + s.Name + s.Why + advice))
 		}
 		return c.awaitInRecovery("reading " + s.Name + s.Why)
 	}
 	return noDecision()
+}
+
+// isDispensable reports whether a recovery from newest need not wait any longer for the inspection of s.
+func (c Cluster) isDispensable(s, newest DataSource) bool {
+	isKnownAsOlder := s.Original != "" && (s.Original == newest.Name || !s.isNewerThan(newest))
+	return isKnownAsOlder || (c.maySkip(s) && (s.isLate() || s.InUse))
 }
 
 // skipAdvice returns advice for a message about a volume that stays unread, or an empty string.

@@ -182,7 +182,7 @@ func TestRecoveryNeedsRoomForOnlyOnePodBesideTheSurvivor(t *testing.T) {
 func TestPreparedCopyIsOfferedWhenTheSurvivorIsLostToo(t *testing.T) {
 	for name, lose := range map[string]func(*world, string){
 		"its PVC is deleted": (*world).loseVolumeOf,
-		"its disk is wiped": func(w *world, member string) { // the first request still names that disk, and fails
+		"its disk is wiped": func(w *world, member string) {
 			volume := w.claimOf(member).UID
 			w.deletePod(member)
 			w.etcd.Wipe(string(volume))
@@ -196,8 +196,12 @@ func TestPreparedCopyIsOfferedWhenTheSurvivorIsLostToo(t *testing.T) {
 			loseMajority(w)
 			w.awaitPreparation(v1alpha2.PreparationComplete)
 			w.clock.Step(time.Hour)
+			prepared := resource.PVCName(resource.SuccessorName(w.cluster()))
 			lose(w, strings.TrimPrefix(w.status().QuorumLoss.Data.Name, "data-"))
-			w.runTurns(100)
+			w.runFor(3 * time.Minute)
+			if offered := w.status().QuorumLoss.Data; offered.Name != prepared {
+				t.Errorf("the status offers %+v, want %s", offered, prepared)
+			}
 			w.waitFor("the cluster is recovered", func() bool { return !w.acceptLoss() && isRecovered(w) })
 			w.verify()
 		})
