@@ -25,7 +25,7 @@ func (c *client) AuthStatus(ctx context.Context) (AuthStatus, error) {
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
 		response, err := etcd.AuthStatus(ctx)
 		if err == nil {
-			status = AuthStatus{Enabled: response.Enabled}
+			status = AuthStatus{Enabled: response.Enabled, Revision: response.AuthRevision}
 		}
 		return err
 	})

@@ -13,6 +13,8 @@ const Root = "root"
 // AuthStatus reports whether a cluster requires its clients to authenticate.
 type AuthStatus struct {
 	Enabled bool
+	// Revision rises with each change of a user or a role, and when authentication is disabled.
+	Revision uint64
 }
 
 // Access is the kind of access that a permission grants.

@@ -4,10 +4,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
 )
+
+// requestTimeout limits each request. Hundreds may follow each other, so they share no deadline.
+const requestTimeout = 5 * time.Second
+
+func request[T any](ctx context.Context, call func(context.Context) (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	return call(ctx)
+}
 
 // Connection reads and changes the users and roles of one etcd cluster, through one of its members.
 type Connection struct {
@@ -24,7 +34,8 @@ func (d Connection) Observe(ctx context.Context, a auth.State) (auth.Observed, e
 		return auth.Observed{}, nil, err
 	}
 	if observed.Authenticated {
-		if err := d.readUsersAndRoles(ctx, client, a, &observed); err != nil {
+		a.Observed = observed
+		if observed, err = d.readUsersAndRoles(ctx, client, a); err != nil {
 			_ = client.Close()
 			return auth.Observed{}, nil, err
 		}
@@ -39,7 +50,7 @@ func (d Connection) logIn(ctx context.Context, a auth.State) (auth.Observed, etc
 	if err != nil {
 		return auth.Observed{}, nil, err
 	}
-	status, err := client.AuthStatus(ctx)
+	status, err := request(ctx, client.AuthStatus)
 	switch {
 	case err != nil && !isRefused(err):
 		_ = client.Close()
@@ -57,7 +68,7 @@ func (d Connection) logIn(ctx context.Context, a auth.State) (auth.Observed, etc
 		_ = client.Close()
 		return auth.Observed{Enabled: true, Authenticated: true, Password: password}, root, err
 	}
-	_, err = client.Users(ctx)
+	_, err = request(ctx, client.Users)
 	if err != nil && !isRefused(err) {
 		_ = client.Close()
 		return auth.Observed{}, nil, fmt.Errorf("check whether the client certificate is for root: %w", err)
@@ -86,13 +97,13 @@ func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.C
 	if !held {
 		return nil, fmt.Errorf("%w: the operator does not have the recorded password of root", etcd.ErrAuthFailed)
 	}
-	target := d.Target
-	target.Username = etcd.Root
-	target.Password = secret
+	target := d.targetOf(etcd.Root, secret)
 	client, err := d.Dialer.Dial(target)
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
 	if target.HasCertificate() {
 		err = client.LogIn(ctx)
 	} else {
@@ -105,79 +116,29 @@ func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.C
 	return client, nil
 }
 
-// readUsersAndRoles lists all users and roles. It reads the roles of a user, and the permissions of a role, only if the operator may change
-// them: each takes a request of its own, and etcd may have hundreds that the operator does not manage.
-func (d Connection) readUsersAndRoles(ctx context.Context, client etcd.Client, a auth.State, observed *auth.Observed) error {
-	users, err := client.Users(ctx)
-	if err != nil {
-		return fmt.Errorf("list users: %w", err)
-	}
-	for _, name := range users {
-		user := auth.User{Name: name}
-		if a.NeedsUser(name) {
-			read, err := client.User(ctx, name)
-			if errors.Is(err, etcd.ErrUserNotFound) {
-				continue // it was deleted a moment ago
-			}
-			if err != nil {
-				return fmt.Errorf("read user %s: %w", name, err)
-			}
-			user.Roles = read.Roles
-			if err := d.tryPassword(ctx, &user, a.NextPassword(name), observed.Enabled); err != nil {
-				return err
-			}
-		}
-		observed.Users = append(observed.Users, user)
-	}
-	return readRoles(ctx, client, a, observed)
+// IsUnchanged reports whether etcd still has what was observed. That takes one entry in the Raft log.
+func IsUnchanged(ctx context.Context, client etcd.AuthClient, observed auth.Observed) bool {
+	status, err := request(ctx, client.AuthStatus)
+	return err == nil && status == etcd.AuthStatus{Enabled: observed.Enabled, Revision: observed.Revision}
 }
 
-// tryPassword finds out whether a user has the next password already, or was created without one: etcd then silently ignores a new
-// password. Only authenticating reveals either. It is slow, so it is tried only if a password is about to be set; next is its fingerprint.
-func (d Connection) tryPassword(ctx context.Context, user *auth.User, next string, authOn bool) error {
-	secret, held := d.Passwords[next]
-	if !held || !authOn || d.Target.TLS == nil {
-		return nil
-	}
+// Recheck is IsUnchanged without a client.
+func (d Connection) Recheck(ctx context.Context, observed auth.Observed) bool {
 	target := d.Target
-	target.Username = user.Name
-	target.Password = secret
+	if observed.Password != "" {
+		target = d.targetOf(etcd.Root, d.Passwords[observed.Password])
+	}
 	client, err := d.Dialer.Dial(target)
 	if err != nil {
-		return err
+		return false
 	}
 	defer client.Close()
-	switch err := client.LogIn(ctx); {
-	case err == nil:
-		user.Password = next
-	case errors.Is(err, etcd.ErrAuthFailed):
-		user.NoPassword = errors.Is(err, etcd.ErrNoPassword)
-	default:
-		return fmt.Errorf("authenticate as %s: %w", user.Name, err)
-	}
-	return nil
+	return IsUnchanged(ctx, client, observed)
 }
 
-func readRoles(ctx context.Context, client etcd.Client, a auth.State, observed *auth.Observed) error {
-	roles, err := client.Roles(ctx)
-	if err != nil {
-		return fmt.Errorf("list roles: %w", err)
-	}
-	for _, name := range roles {
-		role := auth.Role{Name: name}
-		if a.NeedsRole(name) {
-			read, err := client.Role(ctx, name)
-			if errors.Is(err, etcd.ErrRoleNotFound) {
-				continue // it was deleted a moment ago
-			}
-			if err != nil {
-				return fmt.Errorf("read role %s: %w", name, err)
-			}
-			for _, p := range read.Permissions {
-				role.Permissions = append(role.Permissions, auth.Permission{Key: p.Key, RangeEnd: p.RangeEnd, Access: auth.Access(p.Access)})
-			}
-		}
-		observed.Roles = append(observed.Roles, role)
-	}
-	return nil
+func (d Connection) targetOf(user string, password etcd.Secret) etcd.Target {
+	target := d.Target
+	target.Username = user
+	target.Password = password
+	return target
 }

@@ -15,6 +15,8 @@ var ErrNotForEtcd = errors.New("step is not for etcd")
 // TakeStep carries out a step that is one write to etcd. It succeeds if a role to add already exists, or if something to delete or revoke
 // is already gone. Adding a user that exists is an error, because its password is unknown.
 func (d Connection) TakeStep(ctx context.Context, client etcd.AuthClient, step auth.Step) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
 	switch s := step.(type) {
 	case auth.EnableAuth:
 		return client.EnableAuth(ctx)

@@ -33,7 +33,8 @@ type idleEntry struct {
 	check  *quickCheck // nil if the next reconcile has to observe everything
 }
 
-// quickCheck repeats only the etcd requests of the last reconcile, which found nothing to do. It makes no request to Kubernetes.
+// quickCheck asks etcd whether anything has changed since a reconcile that found nothing to do.
+// It makes no request to Kubernetes.
 type quickCheck struct {
 	isUnchanged func(context.Context) bool
 	expires     time.Time

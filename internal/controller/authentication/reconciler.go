@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"reflect"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -29,10 +27,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// etcdTimeout limits the requests to etcd through one member.
+// etcdTimeout limits a check that takes one request to etcd.
 const etcdTimeout = 5 * time.Second
 
-// Reconciler keeps the authentication of a cluster as declared, one step per reconcile.
+// Reconciler keeps the authentication of a cluster as declared.
 type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server. It also reads the Secrets that specs name, which the cache does not hold.
@@ -120,7 +118,7 @@ func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 	return &v1alpha2.AuthStatus{Adopted: true}
 }
 
-// reconcileLive reads from the API server, takes at most one step, and reports it. It returns the time until the next reconcile.
+// reconcileLive reads from the API server, takes the next steps, and reports them. It returns the time until the next reconcile.
 func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
 	// The cache is good enough for these kinds: no step depends on Services or the PDB, and CA bundles are named after their content.
 	from := kube.Mix(r.Observer.APIReader, r.Observer.Cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
@@ -183,17 +181,11 @@ func (r *Reconciler) openEtcd(ctx context.Context, s *authState, voters []etcd.T
 	for _, target := range voters {
 		s.connection = etcdauth.Connection{Dialer: r.Dialer, Target: target, Passwords: s.passwords}
 		var client etcd.Client
-		if s.auth.Observed, client, err = r.observeEtcd(ctx, s); err == nil {
+		if s.auth.Observed, client, err = s.connection.Observe(ctx, s.auth); err == nil {
 			return client, nil
 		}
 	}
 	return nil, err
-}
-
-func (r *Reconciler) observeEtcd(ctx context.Context, s *authState) (auth.Observed, etcd.Client, error) {
-	ctx, cancel := context.WithTimeout(ctx, etcdTimeout)
-	defer cancel()
-	return s.connection.Observe(ctx, s.auth)
 }
 
 var errNoVoterResponds = errors.New("no voting member responds")
@@ -222,53 +214,25 @@ func waitForName(name string) auth.Decision {
 	}
 }
 
-// applyStep takes the next step. A password that etcd has acknowledged is recorded at once, because etcd never returns passwords.
+// applyStep takes the next steps, or reports that there is none.
 func (r *Reconciler) applyStep(ctx context.Context, s *authState, client etcd.Client) (time.Duration, error) {
 	d := auth.Next(s.auth)
-	if _, isNothing := d.Step.(auth.Nothing); isNothing {
-		if d.Status == progress.Ready && s.canDeleteRecord() {
-			return 0, r.deleteRecord(ctx, s)
-		}
-		if d.Status == progress.Ready {
-			r.allowQuickCheck(s)
-		}
-		return r.finishReconcile(ctx, s, d, false)
+	if _, isNothing := d.Step.(auth.Nothing); !isNothing {
+		return r.takeSteps(ctx, s, client, d)
 	}
-	record, changesRecord := s.auth.Record.With(d.Step)
-	if !changesRecord {
-		if err := r.takeStep(ctx, s, client, d); err != nil {
-			return 0, err
-		}
-		if password, known := s.auth.Observed.Acknowledged(d.Step); known {
-			record, changesRecord = s.auth.Record.With(password)
-		}
+	if d.Status == progress.Ready && s.canDeleteRecord() {
+		return 0, r.deleteRecord(ctx, s)
 	}
-	if changesRecord {
-		if err := r.writeRecord(ctx, s, record); err != nil {
-			return 0, err
-		}
+	if d.Status == progress.Ready {
+		r.allowQuickCheck(s)
 	}
-	return r.finishReconcile(ctx, s, d, true)
+	return r.finishReconcile(ctx, s, d, false)
 }
 
-// allowQuickCheck lets later reconciles only check that etcd's users and roles are unchanged.
+// allowQuickCheck lets later reconciles only check that etcd's auth revision is unchanged.
 func (r *Reconciler) allowQuickCheck(s *authState) {
-	connection, before := s.connection, s.auth
+	connection, observed := s.connection, s.auth.Observed
 	r.idle.allowQuickCheck(client.ObjectKeyFromObject(s.cluster), r.Now(), func(ctx context.Context) bool {
-		observed, voter, err := connection.Observe(ctx, before)
-		return err == nil && voter.Close() == nil && reflect.DeepEqual(observed, before.Observed)
+		return connection.Recheck(ctx, observed)
 	})
-}
-
-func (r *Reconciler) takeStep(ctx context.Context, s *authState, client etcd.Client, d auth.Decision) error {
-	ctx, cancel := context.WithTimeout(ctx, etcdTimeout)
-	defer cancel()
-	err := s.connection.TakeStep(ctx, client, d.Step)
-	logger := log.FromContext(ctx).WithValues("rule", d.Rule, "detail", d.Message)
-	if err != nil {
-		logger.Info("step failed", "error", err.Error())
-		return fmt.Errorf("%s: %w", d.Message, err)
-	}
-	logger.Info("step succeeded")
-	return nil
 }

@@ -52,9 +52,10 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *authState, d auth.Deci
 		conditions.Set(v1alpha2.ConditionAuthReady, d.Status == progress.Ready, d.Reason, d.Message)
 	}
 	if !equality.Semantic.DeepEqual(before.Status, after.Status) {
-		if err := kube.PatchStatus(ctx, r.Client, before, after.DeepCopy()); err != nil {
+		if err := kube.PatchStatus(ctx, r.Client, before, after); err != nil {
 			return err
 		}
+		s.cluster = after
 	}
 	r.recordEvents(before, d, acted)
 	return nil
@@ -69,9 +70,8 @@ func (s *authState) observedEtcd() bool {
 // that only change the operator's record in status.auth or in its Secret get no Event.
 func (r *Reconciler) recordEvents(c *v1alpha2.EtcdCluster, d auth.Decision, acted bool) {
 	was := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAuthReady)
-	_, changesOnlyRecord := (auth.Record{}).With(d.Step)
 	switch {
-	case acted && !changesOnlyRecord:
+	case acted && !changesOnlyRecord(d.Step):
 		r.Recorder.Eventf(c, nil, corev1.EventTypeNormal, d.Reason, "Authenticate", "%s", d.Message)
 	case acted, d.Reason == "", was != nil && was.Reason == d.Reason:
 	case d.Status == progress.Ready:

@@ -55,7 +55,7 @@ func (c *client) AuthStatus(ctx context.Context) (etcd.AuthStatus, error) {
 	var status etcd.AuthStatus
 	read := func(p *Process) {
 		a := p.state().auth
-		status = etcd.AuthStatus{Enabled: a.on}
+		status = etcd.AuthStatus{Enabled: a.on, Revision: a.changes}
 	}
 	withoutLogin := func(p *Process) error {
 		read(p)

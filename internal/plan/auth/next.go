@@ -58,6 +58,7 @@ type Record struct {
 // Observed is what etcd has.
 type Observed struct {
 	Enabled       bool
+	Revision      uint64 // of users and roles, from before they were read
 	Authenticated bool   // the operator can act as root: authentication is off, or etcd accepts a password or certificate of root
 	Password      string // the password from State.Passwords that etcd accepts for root; known only while authentication is on
 	Users         []User // all users in etcd; their roles are known only if NeedsUser is true

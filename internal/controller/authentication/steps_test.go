@@ -1,0 +1,73 @@
+package authentication
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
+)
+
+// declareMany declares n users, each with its own role of four permissions.
+func (w *world) declareMany(n int) {
+	w.putSecret("many", "a-secret")
+	w.changeSpec(func(s *v1alpha2.EtcdClusterSpec) {
+		for i := range n {
+			role := v1alpha2.AuthRole{Name: fmt.Sprint("r", i)}
+			for p := range 4 {
+				role.Permissions = append(role.Permissions, v1alpha2.AuthPermission{Prefix: new(fmt.Sprint(i, "/", p)), Access: v1alpha2.AuthRead})
+			}
+			s.Auth.Roles = append(s.Auth.Roles, role)
+			s.Auth.Users = append(s.Auth.Users, v1alpha2.AuthUser{
+				Name: fmt.Sprint("u", i), PasswordSecretRef: corev1.LocalObjectReference{Name: "many"}, Roles: []string{role.Name},
+			})
+		}
+	})
+}
+
+func TestUsersAndRolesTakeLinearWork(t *testing.T) {
+	const users = 63
+	w := settledWorld(t)
+	for _, change := range []struct {
+		name   string
+		make   func()
+		writes int64
+	}{
+		{"creating", func() { w.declareMany(users) }, 7 * users},
+		{"changing passwords", func() { w.putSecret("many", "another-secret") }, users},
+		{"at rest", func() {}, 0},
+		{"deleting", func() { w.changeSpec(func(s *v1alpha2.EtcdClusterSpec) { s.Auth = fullAuth() }) }, 2 * users},
+	} {
+		change.make()
+		w.calls.Store(0)
+		w.advance()
+		w.expectReady(v1alpha2.ReasonAsDesired)
+		if calls := w.calls.Load(); calls > 1+10*change.writes || calls > 1500 {
+			t.Errorf("%s: %d calls to etcd for %d writes", change.name, calls, change.writes)
+		}
+	}
+}
+
+func TestAUserThatOthersCreateBetweenTwoStepsIsNotClaimed(t *testing.T) {
+	w := settledWorld(t)
+	w.declareMany(3)
+	w.Client = kubetest.Intercept(w.store, func(_ kubetest.Request, send func() error) error {
+		w.inReconcile = false
+		defer func() { w.inReconcile = true }()
+		_ = w.dialAs("root", "first-secret").AddUser(t.Context(), "u2", etcd.NewSecret("their-secret")) // only the first call succeeds
+		return send()
+	})
+	for range 10 {
+		_, err := w.pass()
+		kubetest.Must(t, err)
+	}
+	w.expectReady(v1alpha2.ReasonAuthConflict, "user u2")
+	w.expectLogin("u2", "their-secret", nil)
+	if slices.ContainsFunc(w.cluster().Status.Auth.Users, func(u v1alpha2.AuthUserRecord) bool { return u.Name == "u2" }) {
+		t.Error("the record has u2")
+	}
+}
