@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -12,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 )
 
-// Lease is a lease with its granted TTL in seconds. TTL is not positive if the lease expired before the archiver could query it.
+// Lease is a lease with its granted TTL in seconds. TTL is not positive if the lease has ended.
 type Lease struct{ ID, TTL int64 }
 
 const leaseBucket = "lease"
@@ -74,6 +75,7 @@ type leaseTracker struct {
 	used     map[int64]bool        // by the keys at the target
 	sampled  map[int64]leaseSample // between the base and the target
 	outside  map[int64]int64       // TTLs from before the base and after the target
+	ended    map[int64]time.Time   // since the newest full list
 	listedAt time.Time             // time of the newest full list; leases last seen earlier have expired
 }
 
@@ -83,7 +85,9 @@ type leaseSample struct {
 }
 
 func newLeaseTracker() *leaseTracker {
-	return &leaseTracker{used: map[int64]bool{}, sampled: map[int64]leaseSample{}, outside: map[int64]int64{}}
+	return &leaseTracker{
+		used: map[int64]bool{}, sampled: map[int64]leaseSample{}, outside: map[int64]int64{}, ended: map[int64]time.Time{},
+	}
 }
 
 func (b *leaseTracker) add(s sample) {
@@ -92,6 +96,9 @@ func (b *leaseTracker) add(s sample) {
 	}
 	hasEnded := s.time.Before(b.listedAt)
 	for _, l := range s.leases {
+		if l.TTL <= 0 && !hasEnded {
+			b.ended[l.ID] = later(s.time, b.ended[l.ID])
+		}
 		matters := !hasEnded || b.used[l.ID] || len(b.sampled) < maxExpiredLeases
 		if matters && l.TTL > 0 && s.time.After(b.sampled[l.ID].at) {
 			b.sampled[l.ID] = leaseSample{l.TTL, s.time}
@@ -107,6 +114,12 @@ func (b *leaseTracker) addOutside(s sample) {
 	}
 }
 
+// hasEnded reports whether the end of a lease is its last sample. A client may grant the same ID again.
+func (b *leaseTracker) hasEnded(id int64) bool {
+	at, isEnded := b.ended[id]
+	return isEnded && !at.Before(b.sampled[id].at)
+}
+
 // result returns the leases in bbolt key order. It includes every lease that a key refers to, or that key would never expire.
 func (b *leaseTracker) result(ofBase []Lease) (all []Lease) {
 	ttls := map[int64]int64{}
@@ -120,6 +133,7 @@ func (b *leaseTracker) result(ofBase []Lease) (all []Lease) {
 			ttls[id] = seen.ttl
 		}
 	}
+	maps.DeleteFunc(ttls, func(id, _ int64) bool { return b.hasEnded(id) && !b.used[id] })
 	for id := range b.used {
 		ttls[id] = cmp.Or(ttls[id], b.outside[id])
 	}

@@ -251,6 +251,26 @@ func TestEachKeyKeepsItsLeaseAndEachSuchLeaseExists(t *testing.T) {
 	equal(t, m.ExpiredLeases, 1)
 }
 
+func TestALeaseEndsWithoutAFullList(t *testing.T) {
+	const stays, ofBase, later, grantedAgain, withKey = 1, 2, 3, 4, 5
+	w := newWorld(t)
+	for _, id := range []int64{stays, ofBase, grantedAgain} {
+		w.Grant(archive.Lease{ID: id, TTL: 10})
+	}
+	w.storeUpTo(3)
+	w.Snapshot()
+	w.Txn(archivetest.Op{Key: "a", Lease: withKey})
+	w.Grant(archive.Lease{ID: later, TTL: 20})
+	w.Grant(archive.Lease{ID: withKey, TTL: 20})
+	w.storeUpTo(6)
+	check(t, w.Writer.AddLeases(w.Now, []archive.Lease{{ID: ofBase}, {ID: later}, {ID: grantedAgain}, {ID: withKey}}...))
+	w.storeUpTo(8)
+	w.Grant(archive.Lease{ID: grantedAgain, TTL: 30})
+	w.storeUpTo(10)
+	file, _ := w.restore(archive.Target{})
+	equal(t, must(archive.ReadLeases(file)), []archive.Lease{{ID: stays, TTL: 10}, {ID: grantedAgain, TTL: 30}, {ID: withKey, TTL: 20}})
+}
+
 func TestUsersAreThoseOfTheTargetEvenWithoutANewRevision(t *testing.T) {
 	w := newWorld(t)
 	w.SetAuth(2, false, "old")

@@ -28,7 +28,7 @@ func putAt(revision int64, at time.Time) Change {
 // exampleSegment has each kind of record.
 func exampleSegment(t testing.TB, key encryption.PublicKey) (s Segment, records, stored []byte) {
 	w := NewWriter(Point{Timeline: "a1", Revision: 1}, "w")
-	err := errors.Join(w.SkipTo(4), w.Add(putAt(5, noon)), w.AddLease(noon, Lease{7, 60}), w.AddLeaseList(noon, nil),
+	err := errors.Join(w.SkipTo(4), w.Add(putAt(5, noon)), w.AddLeases(noon, Lease{7, 60}), w.AddLeaseList(noon, nil),
 		w.Add(Change{Revision: 6, Time: noon, Delayed: true, Rows: []Row{Delete([]byte("k"))}}),
 		w.AddAuth(noon, Auth{"auth": {{Key: []byte("k"), Value: []byte("v")}}}))
 	w.MarkEnd()

@@ -92,18 +92,23 @@ func (w *Writer) Add(c Change) error {
 	return nil
 }
 
-// AddLease adds a new lease. It belongs into the segment with its first key, or into the next one.
-func (w *Writer) AddLease(at time.Time, l Lease) error {
-	return w.addRecord(recordLease, appendBytes(newRecord(at), partLease, l.encode()), 1)
+// AddLeases adds leases that are new, or without a TTL, that have ended. A new one belongs into the segment with its first key, or into
+// the next one.
+func (w *Writer) AddLeases(at time.Time, changed ...Lease) error {
+	return w.addRecord(recordLease, leaseRecord(at, changed), len(changed))
 }
 
 // AddLeaseList adds the full list of active leases. All other leases count as expired.
 func (w *Writer) AddLeaseList(at time.Time, all []Lease) error {
+	return w.addRecord(recordLeaseList, leaseRecord(at, all), len(all))
+}
+
+func leaseRecord(at time.Time, leases []Lease) []byte {
 	record := newRecord(at)
-	for _, l := range all {
+	for _, l := range leases {
 		record = appendBytes(record, partLease, l.encode())
 	}
-	return w.addRecord(recordLeaseList, record, len(all))
+	return record
 }
 
 // AddAuth adds all users and roles.

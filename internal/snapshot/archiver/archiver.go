@@ -62,7 +62,7 @@ type Limits struct {
 	Heartbeat      time.Duration // between two segments without any
 	Probe          time.Duration // between two linearizable reads, and the base interval for retries
 	Sample         time.Duration // between two polls of leases and users
-	SnapshotPause  time.Duration // between two snapshots for the same purpose
+	SnapshotPause  time.Duration // between two snapshots for users, and at most between two for a backlog
 	ReadTimeout    time.Duration // timeout of a linearizable read
 	RequestTimeout time.Duration // timeout of other requests, and of a lagging watch that makes no progress
 	Flush          time.Duration // timeout for the last uploads at shutdown

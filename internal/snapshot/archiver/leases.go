@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -16,14 +17,18 @@ const (
 	maxLookups = 32
 	// pendingTTL is the placeholder TTL while a lookup is in flight.
 	pendingTTL = -1
+	// listPeriod is how often all leases are recorded, if only a few of them change.
+	listPeriod = time.Hour
 )
 
 // leases tracks the archived leases. A restored key whose lease is missing would never expire.
 type leases struct {
-	mu                    sync.Mutex
-	known                 map[int64]int64 // the TTL of each ID; 0 if the lease had expired
-	failed                []int64         // IDs whose TTL lookup failed during the last watch, to be retried; at most 4*maxLookups
-	isArchivedListCurrent bool            // the last archived lease list is still current
+	mu        sync.Mutex
+	known     map[int64]int64 // the TTL of each ID; 0 if the lease had expired
+	failed    []int64         // IDs whose TTL lookup failed during the last watch, to be retried; at most 4*maxLookups
+	changed   map[int64]bool  // granted or ended since the last call of recordLeases
+	listedAt  time.Time       // when all were last recorded
+	sinceList int             // changes that were recorded since then; a restore keeps them in memory
 }
 
 // beginLookup marks an unknown lease as pending, and returns true. The caller must then look up its TTL.
@@ -41,7 +46,7 @@ func (l *leases) forget(id int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.known, id)
-	l.isArchivedListCurrent = false
+	l.changed[id] = true
 }
 
 func (l *leases) postpone(id int64) {
@@ -88,9 +93,12 @@ func (s *session) lookUp(ctx context.Context, id int64) error {
 func (f *watcher) addLease(l archive.Lease) error {
 	f.leases.mu.Lock()
 	defer f.leases.mu.Unlock()
+	if l.TTL > 0 && f.leases.known[l.ID] == l.TTL {
+		return nil
+	}
 	f.leases.known[l.ID] = l.TTL
-	f.leases.isArchivedListCurrent = false
-	return f.recorder.addSample(func(w *archive.Writer) error { return w.AddLease(f.Now(), l) })
+	f.leases.changed[l.ID] = true
+	return f.recorder.addSample(func(w *archive.Writer) error { return w.AddLeases(f.Now(), l) })
 }
 
 func (f *watcher) addLeasesOf(file string) error {
@@ -122,28 +130,59 @@ func (s *session) syncLeases(ctx context.Context) error {
 	if err := lookups.Wait(); err != nil {
 		return err
 	}
-	if err := s.awaitWatchCaughtUp(ctx); err != nil { // record the key deletions of expired leases before the list that omits them
+	if err := s.awaitWatchCaughtUp(ctx); err != nil { // record the key deletions of expired leases before their end
 		return err
 	}
 	for id := range gone {
 		s.leases.forget(id)
 	}
-	return s.addLeaseList()
+	return s.recordLeases()
 }
 
-func (f *watcher) addLeaseList() error {
-	f.leases.mu.Lock()
-	defer f.leases.mu.Unlock()
-	if f.leases.isArchivedListCurrent {
+// recordLeases records the leases that have changed since the last call, or else all. It repeats the new ones, because a base snapshot
+// may have missed them narrowly.
+func (f *watcher) recordLeases() error {
+	l := &f.leases
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := f.Now()
+	isListOld := len(l.changed)+l.sinceList > 0 && now.Sub(l.listedAt) >= listPeriod
+	needsList := l.listedAt.IsZero() || isListOld || len(l.changed)+l.sinceList > len(l.known)
+	if !needsList && len(l.changed) == 0 {
 		return nil
 	}
-	var all []archive.Lease
-	for id, ttl := range f.leases.known {
+	err := f.recorder.addSample(func(w *archive.Writer) error {
+		if needsList {
+			return w.AddLeaseList(now, l.all())
+		}
+		return w.AddLeases(now, l.changes()...)
+	})
+	if err != nil {
+		return err
+	}
+	l.sinceList += len(l.changed)
+	clear(l.changed)
+	if needsList {
+		l.listedAt = now
+		l.sinceList = 0
+	}
+	return nil
+}
+
+func (l *leases) all() (all []archive.Lease) {
+	for id, ttl := range l.known {
 		if ttl > 0 {
 			all = append(all, archive.Lease{ID: id, TTL: ttl})
 		}
 	}
-	err := f.recorder.addSample(func(w *archive.Writer) error { return w.AddLeaseList(f.Now(), all) })
-	f.leases.isArchivedListCurrent = err == nil
-	return err
+	return all
+}
+
+func (l *leases) changes() (all []archive.Lease) {
+	for id := range l.changed {
+		if l.known[id] != pendingTTL {
+			all = append(all, archive.Lease{ID: id, TTL: l.known[id]})
+		}
+	}
+	return all
 }

@@ -19,6 +19,9 @@ import (
 // slowLoginTimeout is for CPU-starved members. They keep hashing the password of a canceled request, so quick retries never succeed.
 const slowLoginTimeout = time.Minute
 
+// catchUpSpacing is the time between the starts of two catch-ups, in durations of the first. The member has a rest in between.
+const catchUpSpacing = 2
+
 // watcher follows the cluster. It runs one session at a time, and holds the state that survives a reconnect.
 type watcher struct {
 	*Archiver
@@ -28,14 +31,14 @@ type watcher struct {
 	synced      string    // the last Orders.Sync token passed to the recorder
 	wasRewound  bool      // a member was behind the archive, so the next revisions may be of another history
 	isLoginSlow bool      // the last attempt timed out during authentication
-	caughtUpAt  time.Time // when the last snapshot for a backlog began
+	nextCatchUp time.Time // when the next snapshot for a backlog may begin
 
 	oversized     int64 // a revision that may be too large to watch again, after an oversized response or crashes
 	keepsCrashing bool  // earlier containers crashed on the next revisions
 }
 
 func newWatcher(a *Archiver) *watcher {
-	return &watcher{Archiver: a, leases: leases{known: map[int64]int64{}}, users: users{archived: untouchedAuth}}
+	return &watcher{Archiver: a, leases: leases{known: map[int64]int64{}, changed: map[int64]bool{}}, users: users{archived: untouchedAuth}}
 }
 
 func (f *watcher) run(ctx context.Context) {
@@ -194,11 +197,11 @@ func (s *session) catchUp(ctx context.Context, cause error) error {
 	if s.skipToArchiveEnd(ctx) {
 		return nil
 	}
-	if !wait(ctx, s.caughtUpAt.Add(s.Limits.SnapshotPause).Sub(s.Now())) {
+	if !wait(ctx, s.nextCatchUp.Sub(s.Now())) {
 		return ctx.Err()
 	}
 	s.Log.Info("catching up from a snapshot", "afterRevision", s.recorder.last(), "cause", cause.Error())
-	s.caughtUpAt = s.Now()
+	began := s.Now()
 	err := s.withSnapshot(ctx, func(file string) error {
 		if err := s.addLeasesOf(file); err != nil {
 			return err
@@ -212,8 +215,9 @@ func (s *session) catchUp(ctx context.Context, cause error) error {
 		if err != nil {
 			return err
 		}
-		return s.addUsersOf(file, s.caughtUpAt)
+		return s.addUsersOf(file, began)
 	})
+	s.nextCatchUp = began.Add(min(s.Limits.SnapshotPause, catchUpSpacing*s.Now().Sub(began)))
 	if isAny(err, archive.ErrCompacted, archive.ErrTooLarge, archive.ErrOutOfOrder) {
 		return s.leaveGap(ctx, err)
 	}

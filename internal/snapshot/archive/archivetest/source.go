@@ -183,7 +183,7 @@ func (s *Source) Forget() {
 // Grant creates a lease.
 func (s *Source) Grant(l archive.Lease) {
 	s.buckets["lease"] = append(s.buckets["lease"], l.Entry())
-	s.check(s.Writer.AddLease(s.Now, l))
+	s.check(s.Writer.AddLeases(s.Now, l))
 }
 
 // SetAuth replaces the users, at a revision of their own.
