@@ -30,9 +30,6 @@ func ParseBundle(text []byte) (Bundle, error) {
 // The warning names other parts that are skipped.
 func ReadBundle(text []byte) (cas Bundle, warning string, err error) {
 	f := readFile(text)
-	if len(f.blocks) > maxCertificates {
-		return Bundle{}, "", errManyCertificates
-	}
 	return f.bundle(f.isStray)
 }
 
@@ -43,6 +40,9 @@ func ParseRoots(text []byte) (cas Bundle, warning string, err error) {
 }
 
 func (f *file) bundle(maySkip func(block) bool) (Bundle, string, error) {
+	if len(f.blocks) > maxCertificates {
+		return Bundle{}, "", errManyCertificates
+	}
 	var all []*x509.Certificate
 	for _, b := range f.blocks {
 		switch c, err := b.certificate(); {

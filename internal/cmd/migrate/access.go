@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"net/url"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -20,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // etcdAccess holds the TLS and credential flags for the old etcd, named as in etcdctl.
@@ -67,7 +67,7 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 		}
 	}
 	if a.user != "" {
-		text, err := os.ReadFile(a.passwordFile)
+		text, err := textfile.Read(a.passwordFile, textfile.MaxValueBytes)
 		if err != nil {
 			return target, fmt.Errorf("read the password: %w", err)
 		}
@@ -78,7 +78,7 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 }
 
 func (a *etcdAccess) readCA(config *tls.Config) error {
-	text, err := os.ReadFile(a.ca)
+	text, err := textfile.Read(a.ca, textfile.MaxBytes)
 	if err != nil {
 		return err
 	}
@@ -94,8 +94,8 @@ func (a *etcdAccess) readCA(config *tls.Config) error {
 }
 
 func (a *etcdAccess) readPair(config *tls.Config) error {
-	chain, chainErr := os.ReadFile(a.certificate)
-	key, keyErr := os.ReadFile(a.key)
+	chain, chainErr := textfile.Read(a.certificate, textfile.MaxBytes)
+	key, keyErr := textfile.Read(a.key, textfile.MaxBytes)
 	if err := errors.Join(chainErr, keyErr); err != nil {
 		return err
 	}

@@ -9,7 +9,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -22,6 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // Old and new members have to accept each other's certificates, and clients must not need new ones. So the new cluster gets the old CA with
@@ -72,7 +72,7 @@ func (p *oldPlane) isSelfSigned() bool {
 func (j *joiner) readPlane(ctx context.Context, prefix, caFile, keyFile string) (*oldPlane, error) {
 	p := &oldPlane{}
 	if caFile != "" {
-		text, err := os.ReadFile(caFile)
+		text, err := textfile.Read(caFile, textfile.MaxBytes)
 		var warning string
 		if err == nil {
 			p.roots, warning, err = pki.ReadBundle(text)
@@ -114,7 +114,7 @@ func (p *oldPlane) readMember(ctx context.Context, s *settings, prefix string) e
 // findKey looks for the key of the CA in a file, and then in the Secrets of the source namespace.
 func (j *joiner) findKey(ctx context.Context, p *oldPlane, file string) error {
 	if file != "" {
-		text, err := os.ReadFile(file)
+		text, err := textfile.Read(file, textfile.MaxBytes)
 		if err != nil {
 			return err
 		}

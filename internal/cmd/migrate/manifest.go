@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -41,30 +40,43 @@ func splitDocuments(text []byte) (all []document, err error) {
 	}
 }
 
+// maxProblems is how many documents of a manifest an error names.
+const maxProblems = 10
+
 // readManifest reads a file with one EtcdCluster, and any number of Secrets.
 func readManifest(file string) (cluster *v1alpha2.EtcdCluster, secrets []*corev1.Secret, err error) {
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file, textfile.MaxBytes)
 	if err != nil {
 		return nil, nil, err
 	}
 	documents, err := splitDocuments(text)
+	if err != nil {
+		return nil, nil, err
+	}
+	var problems []error
 	for _, d := range documents {
 		switch {
 		case d.Kind == "EtcdCluster" && cluster == nil:
 			cluster = &v1alpha2.EtcdCluster{}
-			err = errors.Join(err, yaml.UnmarshalStrict(d.text, cluster))
+			err = yaml.UnmarshalStrict(d.text, cluster)
 		case d.Kind == "Secret":
 			secret := &corev1.Secret{}
-			err = errors.Join(err, yaml.UnmarshalStrict(d.text, secret))
+			err = yaml.UnmarshalStrict(d.text, secret)
 			secrets = append(secrets, asStored(secret))
 		default:
-			err = errors.Join(err, fmt.Errorf("the file may have only one EtcdCluster, and Secrets: remove %q of the kind %q", d.Name, d.Kind))
+			err = fmt.Errorf("the file may have only one EtcdCluster, and Secrets: remove %q of the kind %q", d.Name, d.Kind)
+		}
+		if err != nil {
+			problems = append(problems, err)
 		}
 	}
-	if err == nil && cluster == nil {
-		err = errors.New("the file has no EtcdCluster")
+	if more := len(problems) - maxProblems; more > 0 {
+		problems = append(problems[:maxProblems], fmt.Errorf("%d more documents have problems", more))
 	}
-	return cluster, secrets, err
+	if len(problems) == 0 && cluster == nil {
+		return nil, nil, errors.New("the file has no EtcdCluster")
+	}
+	return cluster, secrets, errors.Join(problems...)
 }
 
 // asStored moves stringData into data, as the API server does.

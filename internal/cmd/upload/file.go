@@ -26,8 +26,7 @@ type File struct {
 	DatabaseBytes  int64 // without compression
 }
 
-// Describe reads the whole snapshot once, checks it, and returns its metadata. A compressed snapshot is only decompressed
-// to get its size; the member that receives it checks its content.
+// Describe reads the whole snapshot once, checks it, and returns its metadata. Of a packed snapshot, that is only the size.
 func Describe(path string) (File, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -44,7 +43,7 @@ func Describe(path string) (File, error) {
 	f := File{Path: path, SnapshotUpload: v1alpha2.SnapshotUpload{File: filepath.Base(path), SizeBytes: info.Size()}}
 	whole := sha256.New()
 	if content := bufio.NewReader(io.TeeReader(file, whole)); unpack.IsPacked(content) {
-		f.DatabaseBytes, err = unpackedSize(content)
+		f.DatabaseBytes, err = checkPacked(content)
 	} else {
 		err = f.inspect(content)
 	}
@@ -55,34 +54,45 @@ func Describe(path string) (File, error) {
 	return f, nil
 }
 
-// unpackedSize returns the size of the decompressed snapshot. It reads packed to EOF, because the caller hashes all that is read.
-func unpackedSize(packed io.Reader) (size int64, err error) {
+// checkPacked checks a packed snapshot, and returns its size. It reads packed to EOF, because the caller hashes all that is read.
+func checkPacked(packed io.Reader) (size int64, err error) {
 	err = unpack.Snapshot(packed, unpack.MaxBytes, func(snapshot io.Reader) (err error) {
-		size, err = io.Copy(io.Discard, snapshot)
+		content := bufio.NewReader(snapshot)
+		if err := unpack.CheckDatabase(content); err != nil {
+			return err
+		}
+		size, err = io.Copy(io.Discard, checksum.NewReader(content))
 		return err
 	})
-	if err == nil {
-		_, err = io.Copy(io.Discard, packed)
+	switch {
+	case errors.Is(err, checksum.ErrMismatch):
+		return 0, errChecksum
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return 0, fmt.Errorf("the file is cut off, so copy or download it again: %w", err)
+	case err != nil:
+		return 0, err
 	}
+	_, err = io.Copy(io.Discard, packed)
 	return size, err
 }
 
 // inspect reads the metadata of an uncompressed snapshot, and compares its data with the checksum at its end.
-func (f *File) inspect(content io.Reader) error {
+func (f *File) inspect(content *bufio.Reader) error {
 	if f.SizeBytes <= checksum.Size {
 		return fmt.Errorf("the file has only %d bytes, so it is not a snapshot of etcd", f.SizeBytes)
 	}
-	_, err := io.Copy(io.Discard, checksum.NewReader(content))
-	isMismatch := errors.Is(err, checksum.ErrMismatch) // reported last, because "not a database" is the more helpful error
-	if err != nil && !isMismatch {
+	if err := unpack.CheckDatabase(content); err != nil {
+		return err
+	}
+	switch _, err := io.Copy(io.Discard, checksum.NewReader(content)); {
+	case errors.Is(err, checksum.ErrMismatch):
+		return errChecksum
+	case err != nil:
 		return err
 	}
 	facts, err := database.InspectHeader(f.Path)
 	if err != nil {
 		return err
-	}
-	if isMismatch {
-		return errChecksum
 	}
 	f.ClusterVersion = facts.ClusterVersion
 	f.Revision = facts.Revision
@@ -91,6 +101,7 @@ func (f *File) inspect(content io.Reader) error {
 }
 
 // errChecksum: the file is damaged, or somebody has copied the database of a member instead of saving a snapshot.
-var errChecksum = errors.New("the file does not end with the checksum of its data: save the snapshot again with " +
+var errChecksum = errors.New("the file is cut off or damaged, because it does not end with the checksum of its data: " +
+	"save the snapshot again with " +
 	"\"kubectl etcd snapshot save\" or \"etcdctl snapshot save\"; if it is the database file of a member, add the checksum " +
 	"as docs/operations/backup.md describes")

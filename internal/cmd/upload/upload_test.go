@@ -57,6 +57,14 @@ func saveSnapshot(t *testing.T) string {
 	return path
 }
 
+func gzipped(data []byte) []byte {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = w.Write(data)
+	_ = w.Close()
+	return packed.Bytes()
+}
+
 func TestFilesAreCheckedBeforeTheyAreSent(t *testing.T) {
 	good := saveSnapshot(t)
 	file, err := upload.Describe(good)
@@ -70,7 +78,11 @@ func TestFilesAreCheckedBeforeTheyAreSent(t *testing.T) {
 	}{
 		"a database without a checksum": {text[:len(text)-sha256.Size], "does not end with the checksum"},
 		"a damaged snapshot":            {append(bytes.Clone(text[:len(text)-1]), 'x'), "does not end with the checksum"},
-		"another file":                  {bytes.Repeat([]byte("text"), 5000), "damaged"},
+		"another file":                  {bytes.Repeat([]byte("text"), 5000), "not a snapshot of etcd"},
+		"a packed word":                 {gzipped([]byte("hello")), "not a snapshot of etcd"},
+		"a packed part":                 {gzipped(text[:len(text)/2]), "is cut off"},
+		"a part of a packed snapshot":   {gzipped(text)[:100], "is cut off"},
+		"zeros, refused at their start": {gzipped(make([]byte, 50<<20))[:20_000], "not a snapshot of etcd"},
 		"an empty file":                 {nil, "has only 0 bytes"},
 	} {
 		t.Run(claim, func(t *testing.T) {

@@ -49,6 +49,8 @@ func (l *limitedReader) Read(p []byte) (int, error) {
 // maxWindow limits the memory for zstd. It is enough for the usual levels of other programs.
 const maxWindow = 32 << 20
 
+const headBytes = 512
+
 // formats are recognized by the bytes at an offset.
 var formats = []struct {
 	name   string
@@ -61,7 +63,7 @@ var formats = []struct {
 }
 
 func formatOf(from *bufio.Reader) string {
-	head, _ := from.Peek(512) // the next read fails again
+	head, _ := from.Peek(headBytes) // the next read fails again
 	for _, f := range formats {
 		if end := f.offset + len(f.magic); end <= len(head) && string(head[f.offset:end]) == f.magic {
 			return f.name
@@ -74,6 +76,17 @@ func formatOf(from *bufio.Reader) string {
 func IsPacked(from *bufio.Reader) bool {
 	format := formatOf(from)
 	return format != "" && format != "database"
+}
+
+// CheckDatabase returns an error unless the data begins like a database of etcd. It consumes nothing.
+func CheckDatabase(from *bufio.Reader) error {
+	if _, err := from.Peek(headBytes); err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	if formatOf(from) != "database" {
+		return fmt.Errorf("its content is not a snapshot of etcd: %w", ErrUnusable)
+	}
+	return nil
 }
 
 // Snapshot unpacks a snapshot, and passes use a reader for it, which fails after limit bytes. The end of packed may stay unread.

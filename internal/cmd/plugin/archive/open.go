@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,6 +25,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // ErrNoAccess means that the plugin lacks credentials or connectivity. The operator's Pods may still be able to read the archive.
@@ -182,7 +182,7 @@ func (o opener) credentialsFromEnv() (map[string][]byte, error) {
 	case o.at.Azure != nil:
 		isSet = len(credentials[task.AzureKey])+len(credentials[task.AzureSASToken]) > 0
 	case o.at.GCS != nil:
-		key, err := os.ReadFile(o.Getenv(googleKeyFile))
+		key, err := textfile.Read(o.Getenv(googleKeyFile), textfile.MaxBytes)
 		if err != nil {
 			return nil, fmt.Errorf("read the file in %s: %w", googleKeyFile, err)
 		}
