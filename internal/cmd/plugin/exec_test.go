@@ -139,6 +139,25 @@ func TestShellDoesNotMistakeALongLineForTheEndOfItsInput(t *testing.T) {
 	}
 }
 
+func TestShellNamesTheLimitOfALine(t *testing.T) {
+	out, calls := runShell(t, "put big "+strings.Repeat("x", 17<<20)+"\nput small y\n")
+	if len(calls) > 0 || !strings.Contains(out, "more than 16 MiB") {
+		t.Errorf("%d commands have run: %s", len(calls), out)
+	}
+}
+
+func TestShellObservesOnceForManyLines(t *testing.T) {
+	requests := map[int]int{}
+	for _, lines := range []int{1, 20} {
+		env := testEnv{state: demoState(3), in: strings.NewReader(strings.Repeat("get a\n", lines)), attach: new(etcdctl).attach}
+		env.readError = func() error { requests[lines]++; return nil }
+		env.transcript(t, "shell demo")
+	}
+	if requests[1] == 0 || requests[20] != requests[1] {
+		t.Errorf("requests by the number of lines: %v", requests)
+	}
+}
+
 func TestExecSaysHowARootWithoutAPasswordLogsIn(t *testing.T) {
 	for _, on := range []bool{true, false} {
 		s := demoState(3)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -66,6 +67,21 @@ func TestThousandClustersTakeFewRequestsAndTheWorstComeFirst(t *testing.T) {
 			t.Errorf("one cluster has a schedule, and %d have no backup", n)
 		}
 	}
+}
+
+func TestDoctorChecksClustersAtTheSameTime(t *testing.T) {
+	env := fleetOf(4)
+	var meeting sync.WaitGroup
+	meeting.Add(2)
+	arrive := map[string]func(){"down": sync.OnceFunc(meeting.Done), "degraded": sync.OnceFunc(meeting.Done)}
+	env.getError = func(name string) error {
+		if done := arrive[name]; done != nil {
+			done()
+			meeting.Wait() // for ever, if the clusters take turns
+		}
+		return nil
+	}
+	contains(t, env.transcript(t, "doctor -A"), "down (", "degraded (")
 }
 
 func TestDoctorLeavesOutAClusterThatVanishes(t *testing.T) {

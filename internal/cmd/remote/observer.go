@@ -69,9 +69,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	case err != nil:
 		return nil, fmt.Errorf("observe %s: %w", key.Name, err)
 	}
-	if obs.last != nil {
-		obs.last.Close()
-	}
+	obs.Close()
 	obs.last = state
 	o.Unreadable = lenient.unreadable
 	o.AssumeUnreadableValid(&observed)
@@ -85,6 +83,21 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	o.Decision = plan.Next(observed)
 	o.Unreachable = obs.unreachableReason(o)
 	return o, nil
+}
+
+// Fork returns an Observer with the same settings, for another goroutine.
+func (obs *Observer) Fork() *Observer {
+	return &Observer{
+		Reader: obs.Reader, Dialer: obs.Dialer, Credentials: obs.Credentials, AnyUser: obs.AnyUser, Failure: obs.Failure, Now: obs.Now,
+	}
+}
+
+// Close closes the connections of the last observation.
+func (obs *Observer) Close() {
+	if obs.last != nil {
+		obs.last.Close()
+	}
+	obs.last = nil
 }
 
 // unreachableReason returns why no member could be reached, although some are running. It returns nil if at least one

@@ -23,10 +23,13 @@ import (
 )
 
 // runner runs etcdctl in a member, for the commands "exec" and "shell".
-type runner struct{ cli.Target }
+type runner struct {
+	cli.Target
+	recent *remote.Observation // with which the last line of a shell has succeeded
+}
 
 func execCommand(s *cli.Session) *cobra.Command {
-	r := &runner{cli.Target{Session: s, AnyUser: true}}
+	r := &runner{Target: cli.Target{Session: s, AnyUser: true}}
 	cmd := &cobra.Command{
 		Use:   "exec CLUSTER -- ARGUMENTS...",
 		Short: "Run etcdctl in a healthy member, for example to read keys",

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
@@ -20,7 +21,7 @@ import (
 )
 
 func shellCommand(s *cli.Session) *cobra.Command {
-	r := &runner{cli.Target{Session: s, AnyUser: true}}
+	r := &runner{Target: cli.Target{Session: s, AnyUser: true}}
 	return &cobra.Command{
 		Use:   "shell CLUSTER",
 		Short: "Run etcdctl commands interactively",
@@ -35,8 +36,8 @@ Quote words that contain spaces or & ; | < >. For commands that read stdin, such
   kubectl etcd shell demo < commands.txt`,
 		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; also `create` on core `pods/exec`"),
 		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if _, err := r.Find(cmd.Context(), args); err != nil {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if r.recent, err = r.Find(cmd.Context(), args); err != nil {
 				return err
 			}
 			return r.runLines(cmd.Context(), args)
@@ -53,6 +54,9 @@ func (r *runner) runLines(ctx context.Context, args []string) error {
 		line, err := read()
 		if errors.Is(err, io.EOF) {
 			return failed
+		}
+		if errors.Is(err, bufio.ErrTooLong) {
+			return fmt.Errorf("a line has more than %d MiB, so it and the following lines were not run", maxCommand>>20)
 		}
 		if err != nil {
 			return fmt.Errorf("read a command: %w", err)
@@ -77,6 +81,9 @@ func (r *runner) runLines(ctx context.Context, args []string) error {
 // maxCommand is the longest line of a file with commands, in bytes. It is longer than the largest request that etcd accepts by default.
 const maxCommand = 16 << 20
 
+// observationLife is how long lines go to the same member without a new look at the cluster, which takes many round trips.
+const observationLife = 3 * time.Second
+
 var errEndOfShell = errors.New("the user has left the shell")
 
 // runLine runs one line of the shell.
@@ -96,15 +103,21 @@ func (r *runner) runLine(ctx context.Context, args []string, line string) error 
 	}
 	ctx, end := untilInterrupt(ctx, r.Session)
 	defer end()
-	o, err := r.Find(ctx, args)
-	if err != nil {
-		return err
+	o := r.recent
+	r.recent = nil // unless this command succeeds
+	if o == nil || r.Clock.Since(o.At) > observationLife {
+		if o, err = r.Find(ctx, args); err != nil {
+			return err
+		}
 	}
 	pod, err := r.healthyPod(o)
-	if err != nil {
-		return err
+	if err == nil {
+		err = r.runEtcdctl(ctx, o, pod, words)
 	}
-	return r.runEtcdctl(ctx, o, pod, words)
+	if err == nil {
+		r.recent = o
+	}
+	return err
 }
 
 // untilInterrupt returns the context for one command. On a terminal, Ctrl-C must cancel only that command. The signal also cancels the

@@ -48,8 +48,7 @@ func (s *Session) connectLive() (client.Client, etcd.Dialer, func(pod string) er
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	config.QPS = 50
-	config.Burst = 100 // above the defaults of client-go, because the command is interactive
+	config.QPS = -1 // commands limit their requests in flight, and the API server has its own flow control
 	reader, forwarder, err := remote.Connect(config, s.ErrOut)
 	if err != nil {
 		return nil, nil, nil, err

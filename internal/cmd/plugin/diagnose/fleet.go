@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -23,6 +24,9 @@ import (
 
 // maxLive is the largest number of clusters whose members are queried without --live. Each member takes two forwarded ports.
 const maxLive = 10
+
+// liveAtOnce is how many clusters are checked at the same time, so that their round trips overlap.
+const liveAtOnce = 10
 
 // examineAll checks the cluster that an argument names, or all of the namespace or of all namespaces.
 func examineAll(ctx context.Context, s *cli.Session, args []string, all, live bool) (ReportList, error) {
@@ -86,17 +90,34 @@ func (d *Report) rank() int {
 }
 
 func (l *ReportList) addLive(ctx context.Context, s *cli.Session, obs *remote.Observer, clusters []v1alpha2.EtcdCluster) {
+	reports := make([]*Report, len(clusters))
+	var checks errgroup.Group
+	checks.SetLimit(liveAtOnce)
 	for i := 0; i < len(clusters) && ctx.Err() == nil; i++ {
-		key := client.ObjectKeyFromObject(&clusters[i])
-		d, err := examine(ctx, s, obs, key)
-		if apierrors.IsNotFound(obs.Reader.Get(ctx, key, &v1alpha2.EtcdCluster{})) {
-			continue // it was deleted meanwhile
-		}
-		if err != nil {
-			d.fail(err)
-		}
-		l.Items = append(l.Items, d)
+		checks.Go(func() error {
+			reports[i] = examineIfPresent(ctx, s, obs.Fork(), client.ObjectKeyFromObject(&clusters[i]))
+			return nil
+		})
 	}
+	_ = checks.Wait()
+	for _, d := range reports {
+		if d != nil {
+			l.Items = append(l.Items, *d)
+		}
+	}
+}
+
+// examineIfPresent returns nil if the cluster was deleted meanwhile. It closes obs.
+func examineIfPresent(ctx context.Context, s *cli.Session, obs *remote.Observer, key client.ObjectKey) *Report {
+	defer obs.Close()
+	d, err := examine(ctx, s, obs, key)
+	if apierrors.IsNotFound(obs.Reader.Get(ctx, key, &v1alpha2.EtcdCluster{})) {
+		return nil
+	}
+	if err != nil {
+		d.fail(err)
+	}
+	return &d
 }
 
 // fail turns an error into a note, because one cluster must not hide the others.
