@@ -155,7 +155,7 @@ linters:
           allow: [cmp, encoding/binary, errors, fmt, hash/crc32, iter, maps, math, path, regexp, slices, sort, strconv, strings, time, unicode,
             github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/progress,
             github.com/cozystack/etcd-operator/internal/plan$, github.com/cozystack/etcd-operator/internal/plan/compaction,
-            github.com/cozystack/etcd-operator/internal/plan/copies,
+            github.com/cozystack/etcd-operator/internal/plan/copies, github.com/cozystack/etcd-operator/internal/paging,
             github.com/cozystack/etcd-operator/internal/plan/fitness, github.com/cozystack/etcd-operator/internal/etcdversion,
             github.com/cozystack/etcd-operator/internal/reasons]
         pki:
@@ -191,7 +191,8 @@ linters:
         etcdauth:
           list-mode: strict
           files: ["**/internal/etcdauth/*.go", "!$test"]
-          allow: [$gostd, github.com/cozystack/etcd-operator/internal/etcd, github.com/cozystack/etcd-operator/internal/plan/auth]
+          allow: [$gostd, golang.org/x/sync/errgroup, github.com/cozystack/etcd-operator/internal/etcd,
+            github.com/cozystack/etcd-operator/internal/plan/auth]
         etcd-client:
           list-mode: lax
           files: ["**/*.go", "!**/internal/etcd/**", "!**/internal/snapshot/memberdata/**", "!**/internal/snapshot/database/**", "!**/test/**", "!$test"]

@@ -31,8 +31,8 @@ func TestDependencyRule(t *testing.T) {
 		also    []string // allowed in any case
 	}{
 		{claim: "quorum uses only the standard library", from: "internal/quorum", onlyStd: true, never: []string{"context", "net"}},
-		{claim: "plan uses only quorum, etcdversion, reasons and the standard library", from: "internal/plan", onlyStd: true,
-			also: []string{"internal/quorum", "internal/etcdversion", "internal/reasons"}, never: []string{"context", "net"}},
+		{claim: "plan uses only quorum, paging, etcdversion, reasons and the standard library", from: "internal/plan", onlyStd: true,
+			also: []string{"internal/quorum", "internal/paging", "internal/etcdversion", "internal/reasons"}, never: []string{"context", "net"}},
 		{claim: "pki works without Kubernetes and etcd", from: "internal/pki", also: []string{"internal/textfile"},
 			never: slices.Concat(kubernetes, etcd, []string{module})},
 		{claim: "the launcher uses only the standard library", from: "internal/launcher", onlyStd: true, also: []string{"internal/permission"}},

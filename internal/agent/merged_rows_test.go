@@ -75,7 +75,7 @@ func TestEtcdServesAMergedFileAndEndsItsUnknownLeases(t *testing.T) {
 				a := archive.Archive{Folder: &storetest.Memory{}}
 				w := archive.NewWriter(archive.Point{Timeline: "a1", Revision: orPanic(database.Inspect(base)).Revision}, "w")
 				m.watchInto(t, w, last)
-				errLease := w.AddLease(time.Now(), archive.Lease{ID: int64(known), TTL: 3000})
+				errLease := w.AddLeases(time.Now(), archive.Lease{ID: int64(known), TTL: 3000})
 				segment, data, err := w.Seal(time.Now(), "")
 				p := archive.Plan{Point: segment.Point(), Segments: []archive.Segment{segment}}
 				if err := errors.Join(errLease, err, a.Folder.Put(ctx, segment.Name, data), a.Prove(ctx, p, base, m.plainSnapshot(t))); err != nil {
@@ -123,7 +123,7 @@ func TestEtcdRefusesEditsAsAWhole(t *testing.T) {
 				{[]etcd.Edit{{Key: b}, {Key: a}}, etcd.ErrKeyChanged},
 				{[]etcd.Edit{{Key: a, Delete: true, ModRevision: 1}}, etcd.ErrKeyChanged},
 				{[]etcd.Edit{{Key: b, Lease: 8}}, etcd.ErrLeaseNotFound},
-				{slices.Repeat([]etcd.Edit{{Key: b, Delete: true}}, 129), etcd.ErrEditTooLarge},
+				{slices.Repeat([]etcd.Edit{{Key: b, Delete: true}}, 128), etcd.ErrEditTooLarge},
 				{[]etcd.Edit{{Key: b, Value: make([]byte, 10_000_001)}}, etcd.ErrEditTooLarge},
 				{[]etcd.Edit{{Key: b, Value: make([]byte, 12<<20)}}, etcd.ErrEditTooLarge},
 				{[]etcd.Edit{{Key: a, Delete: true, ModRevision: 2}}, nil},
@@ -134,7 +134,7 @@ func TestEtcdRefusesEditsAsAWhole(t *testing.T) {
 			}
 			for _, prefix := range []string{"", "\xff"} {
 				var leases []int64
-				revision := orPanic(editor.ReadCurrent(ctx, prefix, func(kv etcd.KeyValue) { leases = append(leases, kv.Lease) }))
+				revision := orPanic(editor.ReadKeys(ctx, etcd.KeyQuery{Prefix: prefix}, func(kv etcd.KeyValue) { leases = append(leases, kv.Lease) }))
 				if got := fmt.Sprint(revision, leases, orPanic(editor.ActiveLeases(ctx))); got != "3 [7] map[7:true]" {
 					t.Errorf("prefix %q: got %s", prefix, got)
 				}

@@ -1,6 +1,10 @@
 package etcd
 
-import "context"
+import (
+	"context"
+
+	"github.com/cozystack/etcd-operator/internal/paging"
+)
 
 // Member is an entry of etcd's member list.
 type Member struct {
@@ -84,7 +88,7 @@ type Reader interface {
 	// HashKV hashes the member's data up to a revision; 0 means the latest. It reads the whole database, so do not use it for polling.
 	HashKV(ctx context.Context, revision int64) (HashKV, error)
 	// HashPage reads a page from the member's own state, and hashes it. Unlike HashKV, it does not block the member's commits.
-	HashPage(ctx context.Context, page Page) (PageHash, error)
+	HashPage(ctx context.Context, page paging.Page) (PageHash, error)
 }
 
 // Changer changes a cluster through one member: its membership, leader, alarms and database.

@@ -9,7 +9,6 @@ import (
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 )
 
@@ -27,13 +26,19 @@ type Edit struct {
 	Delete     bool
 	// ModRevision is the revision at which the key must have been written last. With 0, it must not exist.
 	ModRevision int64
+	Force       bool // ignore ModRevision
 }
+
+// ChangedError is an ErrKeyChanged that says which edits have caused it.
+type ChangedError struct{ Changed, Others []Edit }
+
+func (*ChangedError) Error() string { return ErrKeyChanged.Error() }
+func (*ChangedError) Unwrap() error { return ErrKeyChanged }
 
 // KeyEditor is a connection to a member that can change keys while clients use them.
 type KeyEditor interface {
 	Client
-	// ReadCurrent visits the current keys with a prefix in key order, and returns the revision at which it has read them.
-	ReadCurrent(ctx context.Context, prefix string, visit func(KeyValue)) (revision int64, err error)
+	KeyReader
 	// EditKeys makes all edits in one transaction, or none.
 	EditKeys(ctx context.Context, edits []Edit) error
 	// ActiveLeases returns the IDs of all leases.
@@ -51,42 +56,55 @@ func KeyEditorOf(c Client) (KeyEditor, bool) {
 	return k, ok
 }
 
-// ReadCurrent implements KeyEditor.
-func (c *client) ReadCurrent(ctx context.Context, prefix string, visit func(KeyValue)) (revision int64, err error) {
-	first := cmp.Or(prefix, "\x00")
-	err = c.read(ctx, func(ctx context.Context, etcd *services) error {
-		response, err := etcd.Get(ctx, first, clientv3.WithCountOnly())
-		if err == nil {
-			revision = response.Header.GetRevision()
-		}
-		return err
-	})
-	if err != nil {
-		return 0, fmt.Errorf("read the revision: %w", err)
-	}
-	return revision, c.readRange(ctx, first, clientv3.GetPrefixRangeEnd(prefix), revision, visit)
-}
-
 // EditKeys implements KeyEditor. It bypasses clientv3, which sends at most 2 MiB, whatever the cluster allows.
+//
+// The writes are not in a nested transaction each, because older patches check neither the quota nor NOSPACE for those
+// (etcd 3.5.21: costTxnReq). Only the conditions are repeated like that, to find out which have failed.
 func (c *client) EditKeys(ctx context.Context, edits []Edit) error {
 	request := &etcdserverpb.TxnRequest{}
 	for _, e := range edits {
 		request.Success = append(request.Success, e.operation())
-		request.Compare = append(request.Compare, &etcdserverpb.Compare{
-			Key: e.Key, Target: etcdserverpb.Compare_MOD, Result: etcdserverpb.Compare_EQUAL,
-			TargetUnion: &etcdserverpb.Compare_ModRevision{ModRevision: e.ModRevision},
-		})
+		request.Compare = append(request.Compare, e.conditions()...)
+		if len(edits) > 1 {
+			check := &etcdserverpb.RequestOp_RequestTxn{RequestTxn: &etcdserverpb.TxnRequest{Compare: e.conditions()}}
+			request.Failure = append(request.Failure, &etcdserverpb.RequestOp{Request: check})
+		}
 	}
 	var refused error
 	err := c.change(ctx, func(ctx context.Context, _ *services) error {
 		response, err := etcdserverpb.NewKVClient(c.conn).Txn(ctx, request)
 		refused = editRefusal(err)
 		if err == nil && !response.Succeeded {
-			refused = ErrKeyChanged
+			refused = changedAmong(edits, response.Responses)
 		}
 		return err
 	})
 	return cmp.Or(refused, err)
+}
+
+func changedAmong(edits []Edit, checks []*etcdserverpb.ResponseOp) error {
+	refusal := &ChangedError{}
+	for i, e := range edits {
+		if i < len(checks) && checks[i].GetResponseTxn().GetSucceeded() {
+			refusal.Others = append(refusal.Others, e)
+		} else {
+			refusal.Changed = append(refusal.Changed, e)
+		}
+	}
+	if len(refusal.Changed) == 0 {
+		return fmt.Errorf("%w: a transaction has failed although its conditions hold", ErrBadResponse)
+	}
+	return refusal
+}
+
+func (e Edit) conditions() []*etcdserverpb.Compare {
+	if e.Force {
+		return nil
+	}
+	return []*etcdserverpb.Compare{{
+		Key: e.Key, Target: etcdserverpb.Compare_MOD, Result: etcdserverpb.Compare_EQUAL,
+		TargetUnion: &etcdserverpb.Compare_ModRevision{ModRevision: e.ModRevision},
+	}}
 }
 
 func (e Edit) operation() *etcdserverpb.RequestOp {

@@ -1,17 +1,19 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"sync"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/cozystack/etcd-operator/internal/paging"
 )
-
-// keysPerPage is how many keys are read at once, if the response is not too large.
-const keysPerPage = 1000
 
 // KeyValue is a key with its value and metadata, as etcd stores it.
 type KeyValue struct {
@@ -20,81 +22,80 @@ type KeyValue struct {
 	Lease                int64 // 0 if it has none
 }
 
-// ReadKeys implements Saver.
-func (c *client) ReadKeys(ctx context.Context, revision int64, visit func(KeyValue)) error {
-	return c.readRange(ctx, "\x00", "\x00", revision, visit) // in etcd, the range from "\x00" to "\x00" means all keys
+// KeyQuery selects the keys with a prefix.
+type KeyQuery struct {
+	Prefix   string
+	Revision int64 // 0 means the latest
+	// OutlastsCompaction lets a read continue at the latest revision. Otherwise a compaction ends it with ErrCompacted.
+	OutlastsCompaction bool
+	// Progress is called after each page, unless it is nil.
+	Progress func(keys, total int64)
 }
 
-// KeyCopier is a connection to a member that can also read and write keys, to copy them from one cluster to another.
-type KeyCopier interface {
-	Client
-	// ReadPrefix reads the keys that begin with a prefix, and calls visit for each, in their order.
-	ReadPrefix(ctx context.Context, prefix string, visit func(KeyValue)) error
-	// WriteKey writes a key, without its lease. Unless overwrite is set, a key that exists stays as it is, and written is false.
-	WriteKey(ctx context.Context, kv KeyValue, overwrite bool) (written bool, err error)
+// KeyReader reads any number of keys of any size. Package paging says how it protects the member.
+type KeyReader interface {
+	// ReadKeys visits keys in their order, and returns the revision at which it has read them. It needs a quorum only to begin.
+	ReadKeys(ctx context.Context, q KeyQuery, visit func(KeyValue)) (revision int64, err error)
 }
 
-// KeyCopierOf returns c as a KeyCopier, also if c comes from a Pool. It returns false if c cannot copy keys.
-func KeyCopierOf(c Client) (KeyCopier, bool) {
-	if l, ok := c.(*poolHandle); ok {
-		c = l.Client
-	}
-	k, ok := c.(KeyCopier)
-	return k, ok
-}
-
-// ReadPrefix implements KeyCopier.
-func (c *client) ReadPrefix(ctx context.Context, prefix string, visit func(KeyValue)) error {
-	if prefix == "" {
-		return c.ReadKeys(ctx, 0, visit)
-	}
-	return c.readRange(ctx, prefix, clientv3.GetPrefixRangeEnd(prefix), 0, visit)
-}
-
-// WriteKey implements KeyCopier.
-func (c *client) WriteKey(ctx context.Context, kv KeyValue, overwrite bool) (written bool, err error) {
-	key := string(kv.Key)
-	err = c.change(ctx, func(ctx context.Context, etcd *services) error {
-		write := etcd.Txn(ctx)
-		if !overwrite {
-			write = write.If(clientv3.Compare(clientv3.CreateRevision(key), "=", 0))
-		}
-		response, err := write.Then(clientv3.OpPut(key, string(kv.Value))).Commit()
-		if err == nil {
-			written = response.Succeeded
-		}
-		return err
-	})
-	return written, err
-}
-
-// readRange reads the keys from next up to, but not including, end. It reads them in pages, all at one revision; 0 means the latest.
-func (c *client) readRange(ctx context.Context, next, end string, revision int64, visit func(KeyValue)) error {
-	limit := int64(keysPerPage)
-	for {
-		var page *clientv3.GetResponse
-		err := c.read(ctx, func(ctx context.Context, etcd *services) (err error) {
-			page, err = etcd.Get(ctx, next, clientv3.WithRange(end), clientv3.WithRev(revision), clientv3.WithLimit(limit))
-			return err
-		})
-		if errors.Is(err, errOversized) && limit > 1 {
-			limit /= 2
-			continue
-		}
-		if err != nil {
-			return fmt.Errorf("read keys: %w", err)
-		}
-		if revision == 0 {
-			revision = page.Header.GetRevision() // read the later pages at the revision of the first page
-		}
-		for _, kv := range page.Kvs {
-			next = string(kv.Key) + "\x00"
+// ReadKeys implements KeyReader.
+func (c *client) ReadKeys(ctx context.Context, q KeyQuery, visit func(KeyValue)) (int64, error) {
+	pager := paging.New(q.Prefix, c.session.target.MaxRequestBytes)
+	err := c.pin(ctx, pager, q.Revision)
+	var read, total int64
+	for err == nil && !pager.Done {
+		var r paging.Result
+		r, err = c.readPage(ctx, pager.Page, func(kv *mvccpb.KeyValue) {
 			visit(KeyValue{kv.Key, kv.Value, kv.ModRevision, kv.Version, kv.Lease})
-		}
-		if !page.More || len(page.Kvs) == 0 {
-			return nil
+		})
+		read += r.Keys
+		total = max(total, read+r.Left)
+		err = c.turnPage(ctx, pager, q, r, err)
+		if q.Progress != nil {
+			q.Progress(read, total)
 		}
 	}
+	if err != nil {
+		return 0, fmt.Errorf("read keys: %w", err)
+	}
+	return pager.Page.Revision, nil
+}
+
+// pin waits until the member has all acknowledged writes, and sets the revision of the next pages.
+func (c *client) pin(ctx context.Context, pager *paging.Pager, revision int64) error {
+	var status Status
+	var asking sync.WaitGroup
+	asking.Go(func() { status, _ = c.Status(ctx) }) // some versions tell only root the size; the pages then stay small
+	latest, err := c.revisionAt(ctx, &etcdserverpb.RangeRequest{Key: []byte(cmp.Or(pager.Page.From, openEnd))})
+	asking.Wait()
+	revision = cmp.Or(revision, latest)
+	if status.Revision != 0 && status.Revision < revision { // the size lacks writes that the member has applied since
+		status, _ = c.Status(ctx)
+	}
+	pager.Pin(revision, status.DBSizeInUse)
+	return err
+}
+
+// turnPage moves the pager past the keys in r. It returns the error of the page, unless the read can go on.
+func (c *client) turnPage(ctx context.Context, pager *paging.Pager, q KeyQuery, r paging.Result, err error) error {
+	if err == nil && pager.Page.LeadsOn(r) {
+		pager.Advance(r)
+		return nil
+	}
+	if r.Keys > 0 {
+		pager.Page.From = r.Last + "\x00"
+	}
+	switch {
+	case err == nil:
+		return fmt.Errorf("%w: its keys are out of order", ErrBadResponse)
+	case errors.Is(err, errOversized) && pager.Shrink():
+		return nil
+	case errors.Is(err, ErrCompacted) && q.OutlastsCompaction:
+		return c.pin(ctx, pager, 0)
+	case errors.Is(err, ErrAuthChanged) && r.Keys > 0: // etcd checks that only after a stream
+		return nil
+	}
+	return err
 }
 
 // KeyDigest identifies the keys of a cluster at one revision, with their values and versions. Unlike a HashKV, it is the same in a cluster
@@ -104,10 +105,13 @@ type KeyDigest struct {
 	Sum  [sha256.Size]byte
 }
 
-// DigestKeys reads all keys at a revision, and returns their digest. Revision 0 means the latest.
-func DigestKeys(ctx context.Context, from Saver, revision int64) (digest KeyDigest, err error) {
+// DigestKeys returns the digest of keys, and the revision of the last write to any of them, also one with a lease.
+//
+// Asking etcd to filter keys by revision would be simpler, but etcd then loads all keys into its memory at once.
+func DigestKeys(ctx context.Context, from KeyReader, q KeyQuery) (digest KeyDigest, lastWrite int64, err error) {
 	sum := sha256.New()
-	err = from.ReadKeys(ctx, revision, func(kv KeyValue) {
+	_, err = from.ReadKeys(ctx, q, func(kv KeyValue) {
+		lastWrite = max(lastWrite, kv.ModRevision)
 		if kv.Lease != 0 {
 			return
 		}
@@ -119,5 +123,5 @@ func DigestKeys(ctx context.Context, from Saver, revision int64) (digest KeyDige
 		sum.Write(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(kv.ModRevision)), uint64(kv.Version)))
 	})
 	sum.Sum(digest.Sum[:0])
-	return digest, err
+	return digest, lastWrite, err
 }

@@ -14,6 +14,8 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/cozystack/etcd-operator/internal/paging"
 )
 
 // Any Pod can pose as a member, so every response is validated here before other code sees it. docs/limits.md states these limits.
@@ -26,7 +28,7 @@ const (
 	// maxHeaderBytes applies to gRPC and to HTTP.
 	maxHeaderBytes = 16 << 10
 	// maxDataBytes applies to responses with keys or leases, and to each message of a snapshot.
-	maxDataBytes = 16 << 20
+	maxDataBytes = paging.ResponseBytes
 )
 
 // responseLimit bounds a response. Bytes alone would not do: an empty entry of a list takes two bytes, and over a hundred once decoded.
@@ -57,26 +59,40 @@ func checkResponses(
 	limit := limitOf(request)
 	codec := newCountingCodec(limit.entries)
 	options = append(slices.Clip(options), grpc.MaxCallRecvMsgSize(limit.bytes), grpc.ForceCodecV2(codec))
-	_, mayBeLarge := request.(*etcdserverpb.TxnRequest) // gRPC has the same error text for an oversized request and an oversized response
-	switch err := invoke(ctx, method, request, response, conn, options...); {
-	case err == nil:
+	err := invoke(ctx, method, request, response, conn, options...)
+	if err == nil {
 		return checkResponse(response)
-	case codec.exceeded:
-		return fmt.Errorf("%w, with more than %d entries", errOversized, limit.entries)
-	case !mayBeLarge && status.Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max"):
-		return fmt.Errorf("%w, with more than %d KiB", errOversized, limit.bytes>>10)
-	case len(err.Error()) > maxErrorBytes:
-		return status.Errorf(status.Code(err), "%.*s ...", maxErrorBytes/4, status.Convert(err).Message()) // the precision counts runes
-	default:
-		return err
 	}
+	if _, mayBeLarge := request.(*etcdserverpb.TxnRequest); mayBeLarge && !codec.exceeded {
+		return truncateError(err) // gRPC has the same error text for an oversized request and an oversized response
+	}
+	return limit.explain(err, codec)
+}
+
+// explain turns the error of a call into errOversized, if its response has exceeded the limit.
+func (l responseLimit) explain(err error, codec *countingCodec) error {
+	switch {
+	case codec.exceeded:
+		return fmt.Errorf("%w, with more than %d entries", errOversized, l.entries)
+	case status.Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max"):
+		return fmt.Errorf("%w, with more than %d KiB", errOversized, l.bytes>>10)
+	}
+	return truncateError(err)
+}
+
+func truncateError(err error) error {
+	if len(err.Error()) > maxErrorBytes {
+		return status.Errorf(status.Code(err), "%.*s ...", maxErrorBytes/4, status.Convert(err).Message()) // the precision counts runes
+	}
+	return err
 }
 
 // countingCodec decodes a message only if it has few enough entries.
 type countingCodec struct {
 	encoding.CodecV2
-	entries  int
-	exceeded bool // needed because gRPC keeps only the text of a codec's error
+	entries   int
+	isWrapped bool // the entries are one level down, as in a chunk of a RangeStream
+	exceeded  bool // needed because gRPC keeps only the text of a codec's error
 }
 
 func newCountingCodec(entries int) *countingCodec {
@@ -90,7 +106,7 @@ func (*countingCodec) Name() string { return "" }
 func (c *countingCodec) Unmarshal(data mem.BufferSlice, into any) error {
 	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer whole.Free()
-	c.exceeded = countEntries(whole.ReadOnlyData()) > c.entries
+	c.exceeded = countEntries(whole.ReadOnlyData(), c.isWrapped) > c.entries
 	if c.exceeded {
 		return errOversized
 	}
@@ -98,11 +114,16 @@ func (c *countingCodec) Unmarshal(data mem.BufferSlice, into any) error {
 }
 
 // countEntries counts the fields of an encoded message, up to the first damaged one. Each entry of a list is a field.
-func countEntries(message []byte) (entries int) {
+func countEntries(message []byte, isWrapped bool) (entries int) {
 	for ; len(message) > 0; entries++ {
-		_, _, length := protowire.ConsumeField(message)
+		_, kind, length := protowire.ConsumeField(message)
 		if length < 0 {
 			break
+		}
+		if isWrapped && kind == protowire.BytesType {
+			_, _, tagLength := protowire.ConsumeTag(message)
+			inner, _ := protowire.ConsumeBytes(message[tagLength:])
+			entries += countEntries(inner, false)
 		}
 		message = message[length:]
 	}

@@ -12,10 +12,12 @@ import (
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/grpc"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/impostor"
+	"github.com/cozystack/etcd-operator/internal/paging"
 )
 
 func dialImpostor(t *testing.T, answers impostor.Answers) etcd.Client {
@@ -60,14 +62,22 @@ func TestNoAnswerIsDecodedIntoMuchMemory(t *testing.T) {
 	member := dialImpostor(t, impostor.Answers{
 		pb.KV_Range_FullMethodName: crowded, pb.Maintenance_Alarm_FullMethodName: crowded, pb.Auth_RoleGet_FullMethodName: crowded,
 		pb.Cluster_MemberList_FullMethodName: crowded,
+		pb.KV_RangeStream_FullMethodName: impostor.With(&pb.RangeStreamResponse{
+			RangeResponse: &pb.RangeResponse{Kvs: slices.Repeat([]*mvccpb.KeyValue{{}}, 1_000_000)},
+		}),
 	})
-	keys, _ := etcd.KeyCopierOf(member)
+	keys, _ := etcd.SaverOf(member)
 	for name, call := range map[string]func() error{
 		"read":    func() error { return member.Read(t.Context()) },
 		"alarms":  func() error { _, err := member.Alarms(t.Context()); return err },
 		"role":    func() error { _, err := member.Role(t.Context(), "a"); return err },
 		"members": func() error { _, err := member.Members(t.Context()); return err },
-		"keys":    func() error { return keys.ReadPrefix(t.Context(), "", func(etcd.KeyValue) {}) },
+		"keys": func() error {
+			_, err := keys.ReadKeys(t.Context(), etcd.KeyQuery{}, func(etcd.KeyValue) {})
+			return err
+		},
+		"page":   func() error { _, err := member.HashPage(t.Context(), paging.Page{Limit: 1}); return err },
+		"stream": func() error { _, err := member.HashPage(t.Context(), paging.Page{Limit: 1, Stream: true}); return err },
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)

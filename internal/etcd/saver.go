@@ -15,12 +15,11 @@ import (
 // Saver is a connection to a member from which snapshots can be downloaded.
 type Saver interface {
 	Client
+	KeyReader
 	// Snapshot begins to stream the member's database. The context limits the duration of the whole stream.
 	Snapshot(ctx context.Context) (*Snapshot, error)
 	// CountKeys counts the keys that the member itself has at a revision. It returns ErrCompacted if the revision was compacted.
 	CountKeys(ctx context.Context, revision int64) (int64, error)
-	// ReadKeys reads all keys at a revision, or the latest ones if it is 0, and calls visit for each, in their order.
-	ReadKeys(ctx context.Context, revision int64, visit func(KeyValue)) error
 }
 
 // Snapshot is a stream of a member's database: the bytes of the file, followed by their sha256 (32 bytes). The caller has to check the sum.

@@ -21,6 +21,8 @@ type Target struct {
 	Group string
 	// MinPingInterval is the shortest interval at which the member allows pings. Zero means etcd's default, 5 s.
 	MinPingInterval time.Duration
+	// MaxRequestBytes is the size of the largest value that the member accepts. Zero means etcd's default.
+	MaxRequestBytes int64
 }
 
 // Pod names the Pod of a member.

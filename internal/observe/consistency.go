@@ -62,14 +62,18 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 	return voters
 }
 
-// CompareData compares the data of all voters in etcd's member list, which must be known.
-func (s *State) CompareData(ctx context.Context, observed plan.Cluster) consistency.Result {
+// CompareData compares the data of all voters in etcd's member list, which must be known. A long comparison calls progress.
+func (s *State) CompareData(ctx context.Context, observed plan.Cluster, progress func(keys, total int64)) consistency.Result {
 	if !s.NeedsPages() {
 		return s.compareHashes(ctx, listVoters(s, observed))
 	}
 	scan := s.BeginScan(observed)
+	hasTime := func() bool {
+		progress(scan.pages.Keys, scan.pages.Total)
+		return ctx.Err() == nil
+	}
 	for ctx.Err() == nil {
-		if outcome, done := s.ContinueScan(ctx, observed, scan, func() bool { return ctx.Err() == nil }); done {
+		if outcome, done := s.ContinueScan(ctx, observed, scan, hasTime); done {
 			return outcome
 		}
 	}
@@ -100,7 +104,7 @@ func compareVoters(ctx context.Context, voters []voter, origins consistency.Orig
 // readHashes reads the hashes of all voters at a common revision. It queries one voter after the other, because a
 // member delays writes while it computes a hash.
 func readHashes(ctx context.Context, voters []voter) []consistency.Hash {
-	at, all := commonRevision(ctx, voters)
+	at, all, _ := commonRevision(ctx, voters)
 	for i := range all {
 		if all[i].Missing == "" {
 			all[i] = readHash(ctx, voters[i], at)
@@ -120,9 +124,10 @@ func readHashes(ctx context.Context, voters []voter) []consistency.Hash {
 }
 
 // commonRevision returns a revision that all responding voters have reached, and an entry for each voter, with Missing set
-// if the voter does not respond. If all voters have the same revision, it returns latestRevision.
-func commonRevision(ctx context.Context, voters []voter) (int64, []consistency.Hash) {
-	all := make([]consistency.Hash, len(voters))
+// if the voter does not respond. If all voters have the same revision, it returns latestRevision. inUse is the size of the largest
+// database.
+func commonRevision(ctx context.Context, voters []voter) (at int64, all []consistency.Hash, inUse int64) {
+	all = make([]consistency.Hash, len(voters))
 	for i, v := range voters {
 		all[i] = consistency.Hash{ID: v.id, Missing: v.problem}
 		if v.client == nil {
@@ -137,12 +142,13 @@ func commonRevision(ctx context.Context, voters []voter) (int64, []consistency.H
 		}
 		all[i].Missing = ""
 		all[i].Revision = status.Revision
+		inUse = max(inUse, status.DBSizeInUse)
 	}
-	at := lowestRevision(all)
+	at = lowestRevision(all)
 	if !slices.ContainsFunc(all, func(h consistency.Hash) bool { return h.Missing == "" && h.Revision != at }) {
 		at = latestRevision
 	}
-	return at, all
+	return at, all, inUse
 }
 
 func lowestRevision(all []consistency.Hash) int64 {

@@ -5,20 +5,19 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"k8s.io/utils/ptr"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/paging"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
-const (
-	pageTimeout = 10 * time.Second
-	// defaultRequestBytes is etcd's default for --max-request-bytes.
-	defaultRequestBytes = 3 << 19
-)
+const pageTimeout = 10 * time.Second
 
 var errUnstable = errors.New("it has returned different data for the same revision")
 
@@ -35,11 +34,7 @@ func (s *State) BeginScan(observed plan.Cluster) *Scan {
 	for _, v := range voters {
 		ids = append(ids, v.id)
 	}
-	largest := int64(defaultRequestBytes)
-	if options := s.Cluster.Spec.Options; options != nil {
-		largest = max(largest, ptr.Deref(options.MaxRequestBytes, 0))
-	}
-	pages := consistency.NewScan(ids, largest)
+	pages := consistency.NewScan(ids, largestValue(s.Cluster.Spec.Options))
 	for _, v := range voters {
 		if v.client == nil {
 			pages.Drop(v.id, v.problem)
@@ -70,19 +65,20 @@ func (s *State) ContinueScan(ctx context.Context, observed plan.Cluster, scan *S
 // advance compares the next page, and reports whether that worked. After maxRounds failures, it drops the voter that has failed.
 func (s *Scan) advance(ctx context.Context, all []voter) bool {
 	voters := slices.DeleteFunc(slices.Clone(all), func(v voter) bool { return !s.pages.Reads(v.id) })
-	page := &s.pages.Page
-	if page.Revision == 0 {
-		_, reached := commonRevision(ctx, voters)
-		page.Revision = lowestRevision(reached)
+	if s.pages.Page.Revision == 0 {
+		_, reached, inUse := commonRevision(ctx, voters)
+		s.pages.Pin(lowestRevision(reached), inUse)
 	}
-	answers, failed, err := readStablePage(ctx, voters, *page)
+	answers, failed, err := readStablePage(ctx, voters, s.pages.Page)
 	if err == nil {
 		s.failures = 0
 		s.pages.Add(answers)
 		return true
 	}
-	page.Revision = 0 // it may be compacted
-	page.Limit = 1    // the response may have been too large
+	s.pages.Page.Revision = 0 // it may be compacted
+	if errors.Is(err, etcd.ErrBadResponse) || errors.Is(err, context.DeadlineExceeded) {
+		s.pages.Shrink()
+	}
 	s.failures++
 	if s.failures == maxRounds {
 		s.failures = 0
@@ -92,34 +88,58 @@ func (s *Scan) advance(ctx context.Context, all []voter) bool {
 }
 
 // readStablePage reads a page once more if the responses differ.
-func readStablePage(ctx context.Context, voters []voter, page consistency.Page) (map[uint64]consistency.PageHash, uint64, error) {
+func readStablePage(ctx context.Context, voters []voter, page paging.Page) (map[uint64]consistency.PageHash, uint64, error) {
 	first, failed, err := readPage(ctx, voters, page)
-	if err != nil || len(slices.Compact(slices.Collect(maps.Values(first)))) <= 1 {
+	sameData := func(a, b consistency.PageHash) bool { return a.Hash == b.Hash && a.Left == b.Left }
+	if err != nil || len(slices.CompactFunc(slices.Collect(maps.Values(first)), sameData)) <= 1 {
 		return first, failed, err
 	}
 	second, failed, err := readPage(ctx, voters, page)
 	for id, answer := range second {
-		if answer != first[id] {
+		if !sameData(answer, first[id]) {
 			return nil, id, errUnstable
 		}
 	}
 	return second, failed, err
 }
 
-// readPage queries the voters one at a time, so that a page of large values loads only one. On an error, it returns that voter's ID.
-func readPage(ctx context.Context, voters []voter, page consistency.Page) (map[uint64]consistency.PageHash, uint64, error) {
+// readPage queries one voter first, so that a page of large values loads only that one. Then it queries the others at once.
+// On an error, it returns the ID of the voter.
+func readPage(ctx context.Context, voters []voter, page paging.Page) (map[uint64]consistency.PageHash, uint64, error) {
+	hashes := make([]etcd.PageHash, len(voters))
+	errs := make([]error, len(voters))
+	var others sync.WaitGroup
+	for i, v := range voters {
+		others.Go(func() { hashes[i], errs[i] = v.hashPage(ctx, page) })
+		if i > 0 && hashes[0].Bytes <= paging.ResponseBytes {
+			continue
+		}
+		others.Wait()
+		if errs[i] != nil {
+			break
+		}
+	}
+	others.Wait()
 	answers := map[uint64]consistency.PageHash{}
-	for _, v := range voters {
-		if v.client == nil || page.Revision == 0 {
-			return nil, v.id, etcd.ErrUnreachable
+	for i, v := range voters {
+		if errs[i] != nil {
+			return nil, v.id, errs[i]
 		}
-		ctx, cancel := context.WithTimeout(ctx, pageTimeout)
-		answer, err := v.client.HashPage(ctx, etcd.Page(page))
-		cancel()
-		if err != nil {
-			return nil, v.id, err
-		}
-		answers[v.id] = consistency.PageHash(answer)
+		answers[v.id] = consistency.PageHash(hashes[i])
 	}
 	return answers, 0, nil
+}
+
+func (v voter) hashPage(ctx context.Context, page paging.Page) (etcd.PageHash, error) {
+	if v.client == nil || page.Revision == 0 {
+		return etcd.PageHash{}, etcd.ErrUnreachable
+	}
+	ctx, cancel := context.WithTimeout(ctx, pageTimeout)
+	defer cancel()
+	return v.client.HashPage(ctx, page)
+}
+
+// largestValue returns the size of the largest value that etcd accepts with these options, or 0 for its default.
+func largestValue(options *v1alpha2.EtcdOptions) int64 {
+	return ptr.Deref(ptr.Deref(options, v1alpha2.EtcdOptions{}).MaxRequestBytes, 0)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/paging"
 )
 
 // dialer connects the operator to members. Its connections inject the operator's faults: crashes, errors and unreachable members.
@@ -159,7 +160,7 @@ func (m *memberClient) HashKV(ctx context.Context, revision int64) (etcd.HashKV,
 	return m.Client.HashKV(ctx, revision)
 }
 
-func (m *memberClient) HashPage(ctx context.Context, page etcd.Page) (etcd.PageHash, error) {
+func (m *memberClient) HashPage(ctx context.Context, page paging.Page) (etcd.PageHash, error) {
 	if err := m.checkRead(ctx); err != nil {
 		return etcd.PageHash{}, err
 	}

@@ -152,7 +152,7 @@ func TestJoinComparesTheDataOfOutsideMembers(t *testing.T) {
 	s, observed, err := w.operator.Cluster.Observer.ObserveLive(t.Context(), demo)
 	w.must(err)
 	defer s.Close()
-	if result := s.CompareData(t.Context(), observed); result.Agreement != consistency.Diverged || len(result.Compared) != 6 {
+	if result := s.CompareData(t.Context(), observed, func(_, _ int64) {}); result.Agreement != consistency.Diverged || len(result.Compared) != 6 {
 		t.Errorf("%+v", result)
 	}
 }

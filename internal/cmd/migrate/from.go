@@ -207,7 +207,7 @@ func (f *copier) restore(ctx context.Context, file upload.File) error {
 		return fmt.Errorf("connect to %s: %w", f.source.Endpoint, err)
 	}
 	defer func() { _ = original.Close() }()
-	want, err := digest(ctx, original, file.Revision) // read first: the old etcd may soon compact this revision
+	want, _, err := digest(ctx, original, file.Revision, f.report) // read first: the old etcd may soon compact this revision
 	if err != nil {
 		return fmt.Errorf("read the keys of the old etcd at revision %d: %w", file.Revision, err)
 	}
@@ -224,7 +224,7 @@ func (f *copier) restore(ctx context.Context, file upload.File) error {
 	if err := f.compare(ctx, key, want); err != nil {
 		return err
 	}
-	written, err := wasWritten(ctx, original, want, file.Revision)
+	written, err := wasWritten(ctx, original, want, file.Revision, f.report)
 	if err != nil {
 		return fmt.Errorf("read the current keys of the old etcd: %w", err)
 	}
@@ -270,7 +270,7 @@ func (f *copier) compare(ctx context.Context, key types.NamespacedName, want etc
 		return err
 	}
 	defer func() { _ = copied.Close() }()
-	got, err := digest(ctx, copied, 0)
+	got, _, err := digest(ctx, copied, 0, f.report)
 	if err != nil {
 		return fmt.Errorf("read the keys of the new cluster: %w", err)
 	}

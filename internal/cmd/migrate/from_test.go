@@ -32,11 +32,11 @@ type keyReader struct {
 	keys []etcd.KeyValue
 }
 
-func (k keyReader) ReadKeys(_ context.Context, _ int64, visit func(etcd.KeyValue)) error {
+func (k keyReader) ReadKeys(_ context.Context, _ etcd.KeyQuery, visit func(etcd.KeyValue)) (int64, error) {
 	for _, kv := range k.keys {
 		visit(kv)
 	}
-	return nil
+	return 0, nil
 }
 
 // The snapshot, at revision 10, has one key without a lease and one with a lease. now lists the keys that etcd has later. A leased key
@@ -47,7 +47,7 @@ func TestWritesSinceTheSnapshotAreNoticed(t *testing.T) {
 	leased := etcd.KeyValue{Key: []byte("b"), ModRevision: 8, Version: 1, Lease: 5}
 	changed, leasedChanged := unleased, leased
 	changed.ModRevision, leasedChanged.ModRevision = snapshot+1, snapshot+1
-	before, err := digest(t.Context(), keyReader{keys: []etcd.KeyValue{unleased, leased}}, snapshot)
+	before, _, err := digest(t.Context(), keyReader{keys: []etcd.KeyValue{unleased, leased}}, snapshot, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestWritesSinceTheSnapshotAreNoticed(t *testing.T) {
 		"an unleased key was deleted": {[]etcd.KeyValue{leased}, true},
 	} {
 		t.Run(claim, func(t *testing.T) {
-			if got, err := wasWritten(t.Context(), keyReader{keys: tc.now}, before, snapshot); got != tc.want || err != nil {
+			if got, err := wasWritten(t.Context(), keyReader{keys: tc.now}, before, snapshot, nil); got != tc.want || err != nil {
 				t.Errorf("got %v, %v", got, err)
 			}
 		})

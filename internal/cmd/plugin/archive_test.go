@@ -24,6 +24,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+var editing sync.Mutex
+
 // editableKeys is a member with keys. It allows only four edits in a transaction.
 type editableKeys struct {
 	etcd.Client
@@ -38,9 +40,9 @@ func (k *editableKeys) put(key, value string, lease int64) {
 	k.keys[key] = etcd.KeyValue{Key: []byte(key), Value: []byte(value), Lease: lease, ModRevision: k.revision}
 }
 
-func (k *editableKeys) ReadCurrent(_ context.Context, prefix string, visit func(etcd.KeyValue)) (int64, error) {
+func (k *editableKeys) ReadKeys(_ context.Context, q etcd.KeyQuery, visit func(etcd.KeyValue)) (int64, error) {
 	for _, key := range slices.Sorted(maps.Keys(k.keys)) {
-		if strings.HasPrefix(key, prefix) {
+		if strings.HasPrefix(key, q.Prefix) {
 			visit(k.keys[key])
 		}
 	}
@@ -48,13 +50,17 @@ func (k *editableKeys) ReadCurrent(_ context.Context, prefix string, visit func(
 }
 
 func (k *editableKeys) EditKeys(_ context.Context, edits []etcd.Edit) error {
+	editing.Lock()
+	defer editing.Unlock()
+	isChanged := func(e etcd.Edit) bool { return !e.Force && k.keys[string(e.Key)].ModRevision != e.ModRevision }
 	switch err := k.beforeEdit(); {
 	case err != nil:
 		return err
 	case len(edits) > 4:
 		return etcd.ErrEditTooLarge
-	case slices.ContainsFunc(edits, func(e etcd.Edit) bool { return k.keys[string(e.Key)].ModRevision != e.ModRevision }):
-		return etcd.ErrKeyChanged
+	case slices.ContainsFunc(edits, isChanged):
+		i := slices.IndexFunc(edits, isChanged)
+		return &etcd.ChangedError{Changed: edits[i : i+1], Others: slices.Concat(edits[:i], edits[i+1:])}
 	case slices.ContainsFunc(edits, func(e etcd.Edit) bool { return e.Lease != 0 && k.leases[e.Lease] == 0 }):
 		return etcd.ErrLeaseNotFound
 	}
@@ -75,6 +81,8 @@ func (k *editableKeys) ActiveLeases(context.Context) (map[int64]bool, error) {
 }
 
 func (k *editableKeys) EnsureLease(_ context.Context, id, seconds int64) error {
+	editing.Lock()
+	defer editing.Unlock()
 	k.leases[id] = seconds
 	return nil
 }
@@ -221,7 +229,7 @@ func TestAnInterruptedRestoreOfKeysContinuesAndCanBeUndone(t *testing.T) {
 		return nil
 	}
 	out := env.transcript(t, restoreApp+" --apply")
-	contains(t, out, "error: stopped after 148 of 303 keys")
+	contains(t, out, "error: stopped after 1", " of 303 keys")
 	member.beforeEdit = func() error { return nil }
 	out = env.transcript(t, lastSuggestion(out))
 	member.has(t, 300, appRestored)

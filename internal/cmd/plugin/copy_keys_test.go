@@ -1,9 +1,9 @@
 package plugin
 
 import (
-	"bytes"
-	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,40 +11,18 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// keyStore is a fake cluster with these keys. It records the names of the keys that are written to it, or fails each write with refused.
-type keyStore struct {
-	etcd.Client
-	keys    []etcd.KeyValue
-	refused error
-	written []string
-}
-
-func (s *keyStore) ReadPrefix(_ context.Context, prefix string, visit func(etcd.KeyValue)) error {
-	for _, kv := range s.keys {
-		if strings.HasPrefix(string(kv.Key), prefix) {
-			visit(kv)
-		}
+func keyStore(refused error, keys ...string) *editableKeys {
+	k := &editableKeys{keys: map[string]etcd.KeyValue{}, beforeEdit: func() error { return refused }}
+	for _, key := range keys {
+		k.put(key, "", 0)
 	}
-	return nil
-}
-
-func (s *keyStore) WriteKey(_ context.Context, kv etcd.KeyValue, overwrite bool) (bool, error) {
-	for _, old := range s.keys {
-		if bytes.Equal(old.Key, kv.Key) && !overwrite {
-			return false, nil
-		}
-	}
-	if s.refused == nil {
-		s.written = append(s.written, string(kv.Key))
-	}
-	return s.refused == nil, s.refused
+	return k
 }
 
 // TestOnlyMissingKeysAreCopied copies into a cluster that already has /app/a. The key /app/c has a lease, so it is never copied.
 func TestOnlyMissingKeysAreCopied(t *testing.T) {
-	from := &keyStore{keys: []etcd.KeyValue{
-		{Key: []byte("/app/a")}, {Key: []byte("/app/b")}, {Key: []byte("/app/c"), Lease: 7}, {Key: []byte("/other")},
-	}}
+	from := keyStore(nil, "/app/a", "/app/b", "/other")
+	from.put("/app/c", "", 7)
 	for name, c := range map[string]struct {
 		flags         string
 		refused       error
@@ -59,7 +37,7 @@ func TestOnlyMissingKeysAreCopied(t *testing.T) {
 		"a write is refused":  {"--prefix=", etcd.ErrPermission, "", "0 copied"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			to := &keyStore{keys: from.keys[:1], refused: c.refused}
+			to := keyStore(c.refused, "/app/a")
 			old, s := namedState("demo-old", []string{"demo-old-b6k2n"}), demoState(1)
 			from.Client, to.Client = stateClient{state: old, member: old.Members[0]}, stateClient{state: s, member: s.Members[0]}
 			stores := map[string]etcd.Client{observe.ClientURL(old.Members[0].Object): from, observe.ClientURL(s.Members[0].Object): to}
@@ -69,7 +47,8 @@ func TestOnlyMissingKeysAreCopied(t *testing.T) {
 			if !errors.Is(err, c.refused) {
 				t.Errorf("got %v", err)
 			}
-			if got := strings.Join(to.written, " "); got != c.written {
+			maps.DeleteFunc(to.keys, func(_ string, kv etcd.KeyValue) bool { return kv.ModRevision == 1 })
+			if got := strings.Join(slices.Sorted(maps.Keys(to.keys)), " "); got != c.written {
 				t.Errorf("copied %s", got)
 			}
 			contains(t, out, c.says)

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/paging"
 )
 
 // changeRecorder connects to fake members that record each request for a change, for example as "defragment demo-7x2kb".
@@ -218,7 +219,7 @@ func (c stateClient) HashKV(_ context.Context, revision int64) (etcd.HashKV, err
 	return etcd.HashKV{Hash: c.hashes[c.member.Object.Name], Revision: max(revision, 1)}, nil
 }
 
-func (c stateClient) HashPage(context.Context, etcd.Page) (etcd.PageHash, error) {
+func (c stateClient) HashPage(context.Context, paging.Page) (etcd.PageHash, error) {
 	return etcd.PageHash{Hash: c.hashes[c.member.Object.Name]}, nil
 }
 

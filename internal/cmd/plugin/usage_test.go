@@ -33,23 +33,13 @@ func (keyedClient) Snapshot(context.Context) (*etcd.Snapshot, error) { return ni
 
 func (keyedClient) CountKeys(context.Context, int64) (int64, error) { return 0, etcd.ErrUnreachable }
 
-func (c keyedClient) ReadKeys(_ context.Context, _ int64, visit func(etcd.KeyValue)) error {
+func (c keyedClient) ReadKeys(_ context.Context, q etcd.KeyQuery, visit func(etcd.KeyValue)) (int64, error) {
 	for key, size := range c.keys {
-		visit(etcd.KeyValue{Key: []byte(key), Value: make([]byte, size)})
-	}
-	return nil
-}
-
-func (c keyedClient) ReadPrefix(ctx context.Context, prefix string, visit func(etcd.KeyValue)) error {
-	return c.ReadKeys(ctx, 0, func(kv etcd.KeyValue) {
-		if strings.HasPrefix(string(kv.Key), prefix) {
-			visit(kv)
+		if strings.HasPrefix(key, q.Prefix) {
+			visit(etcd.KeyValue{Key: []byte(key), Value: make([]byte, size)})
 		}
-	})
-}
-
-func (keyedClient) WriteKey(context.Context, etcd.KeyValue, bool) (bool, error) {
-	return false, etcd.ErrUnreachable
+	}
+	return 0, nil
 }
 
 func TestUsageShortensLongKeys(t *testing.T) {
@@ -109,11 +99,11 @@ func (c *busyClient) in(s *observe.State) testEnv {
 	})}
 }
 
-func (c *busyClient) ReadPrefix(_ context.Context, _ string, visit func(etcd.KeyValue)) error {
+func (c *busyClient) ReadKeys(_ context.Context, _ etcd.KeyQuery, visit func(etcd.KeyValue)) (int64, error) {
 	for _, kv := range c.present {
 		visit(kv)
 	}
-	return nil
+	return 0, nil
 }
 
 func TestUsageShowsHistoryFreeSpaceAndRewrittenKeys(t *testing.T) {

@@ -95,7 +95,7 @@ func (r *Reconciler) compare(
 ) (outcome consistency.Result, begun time.Time) {
 	key, now := client.ObjectKeyFromObject(state.Cluster), r.Now()
 	if !state.NeedsPages() {
-		return state.CompareData(ctx, observed), now
+		return state.CompareData(ctx, observed, func(_, _ int64) {}), now
 	}
 	scan, admitted := r.scans.admit(key, known)
 	if !admitted {

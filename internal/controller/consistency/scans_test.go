@@ -57,10 +57,13 @@ func TestALargeDatabaseIsComparedInPages(t *testing.T) {
 	for claim, disturb := range map[string]func(*world) error{
 		"a slow page ends the pass":  func(w *world) error { w.clock.Step(scanSlice); return nil },
 		"a failed page is repeated":  func(*world) error { return etcd.ErrBadResponse },
-		"a compaction loses nothing": func(w *world) error { w.put(3); w.compact(9); return nil },
+		"a compaction loses nothing": func(w *world) error { w.put(3); w.compact(109); return nil },
 	} {
 		t.Run(claim, func(t *testing.T) {
 			w := newLargeWorld(t)
+			for i := range 100 {
+				kubetest.Must(t, w.etcd.Process(clientURL("a")).Put(fmt.Sprint("more-", i)))
+			}
 			w.etcd.Corrupt("b")
 			w.onPagesOfC(func(page int) error {
 				if page == 3 {

@@ -8,10 +8,11 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/paging"
 )
 
 // HashPage implements etcd.Reader (etcd: storage/mvcc.(*storeTxnCommon).rangeKeys). Unlike etcd, it lets only root read a range.
-func (c *client) HashPage(ctx context.Context, page etcd.Page) (etcd.PageHash, error) {
+func (c *client) HashPage(ctx context.Context, page paging.Page) (etcd.PageHash, error) {
 	var hash etcd.PageHash
 	err := c.call(ctx, "HashPage", false, c.asRoot(func(p *Process) error {
 		switch {
@@ -27,7 +28,7 @@ func (c *client) HashPage(ctx context.Context, page etcd.Page) (etcd.PageHash, e
 }
 
 // hashPage finds the damage of a volume in the value of the first write. Once that is overwritten, only the history has it.
-func (v *volume) hashPage(page etcd.Page) etcd.PageHash {
+func (v *volume) hashPage(page paging.Page) etcd.PageHash {
 	lastWrite := map[string]int{}
 	for i, key := range v.log.keys()[:page.Revision-1] {
 		if key >= page.From && (page.To == "" || key < page.To) {
@@ -36,15 +37,14 @@ func (v *volume) hashPage(page etcd.Page) etcd.PageHash {
 	}
 	keys := slices.Sorted(maps.Keys(lastWrite))
 	count := min(int64(len(keys)), page.Limit)
-	hash := etcd.PageHash{Left: int64(len(keys)) - count}
+	hash := etcd.PageHash{Result: paging.Result{Left: int64(len(keys)) - count}}
 	for _, key := range keys[:count] {
 		data := fmt.Appendln(nil, key, lastWrite[key])
 		if lastWrite[key] == 0 {
 			data = fmt.Append(data, v.damage)
 		}
 		hash.Hash = crc32.Update(hash.Hash, crc32.IEEETable, data)
-		hash.Bytes += int64(len(data))
-		hash.Next = key + "\x00"
+		hash.Add([]byte(key), len(data))
 	}
 	return hash
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/paging"
 )
 
 // enableAuth creates the users root and app with a role each, and enables authentication. From then on clients log in as root.
@@ -68,7 +69,7 @@ func (c *cluster) requests() []authRequest {
 		{"defragment", root, func(ctx context.Context, e etcd.Client) error { return e.Defragment(ctx) }, nil},
 		{"hash", root, func(ctx context.Context, e etcd.Client) error { _, err := e.HashKV(ctx, 0); return err }, nil},
 		{"hash a page", root, func(ctx context.Context, e etcd.Client) error {
-			_, err := e.HashPage(ctx, etcd.Page{Limit: 1, Revision: 1})
+			_, err := e.HashPage(ctx, paging.Page{Limit: 1, Revision: 1, Stream: true})
 			return err
 		}, nil},
 		{"move leader", root, func(ctx context.Context, e etcd.Client) error { return e.MoveLeader(ctx, unknownID) }, etcd.ErrBadTransferee},

@@ -48,7 +48,7 @@ func (r *keyRestore) run(ctx context.Context, name string) (err error) {
 		return err
 	}
 	members := &cli.Target{Session: r.Session}
-	_, cluster, err := connect(ctx, members, r.name) // before the download, which can take minutes
+	_, cluster, err := members.KeyEditor(ctx, r.name) // before the download, which can take minutes
 	if err != nil {
 		return err
 	}
@@ -70,11 +70,11 @@ func (r *keyRestore) run(ctx context.Context, name string) (err error) {
 }
 
 func (r *keyRestore) previewAndWrite(ctx context.Context, a archive.Archive, members *cli.Target) error {
-	editor, cluster, err := connect(ctx, members, r.name)
+	editor, cluster, err := members.KeyEditor(ctx, r.name)
 	if err != nil {
 		return err
 	}
-	d, err := r.compare(ctx, editor, r.archived.keys)
+	d, err := r.compare(ctx, editor, r.archived.keys, ui.NewProgress(r.ErrOut))
 	if err != nil {
 		return fmt.Errorf("compare with the keys of %s: %w", r.name, err)
 	}
@@ -112,22 +112,6 @@ func (r *keyRestore) parseFlags(cluster string) (t archive.Target, err error) {
 		return t, fmt.Errorf("--until %w", err)
 	}
 	return t, nil
-}
-
-func connect(ctx context.Context, members *cli.Target, cluster string) (etcd.KeyEditor, *v1alpha2.EtcdCluster, error) {
-	o, err := members.Find(ctx, []string{cluster})
-	if err != nil {
-		return nil, nil, err
-	}
-	voter, err := o.AnyVoter()
-	if err != nil {
-		return nil, nil, err
-	}
-	editor, able := etcd.KeyEditorOf(voter)
-	if !able {
-		return nil, nil, errors.New("this connection to etcd does not support changing keys")
-	}
-	return editor, o.Cluster, nil
 }
 
 // quotaProblem returns a message if the edits would exceed the quota, or "". NOSPACE would block the writes of all clients.
@@ -194,12 +178,8 @@ func (r *keyRestore) canUndo(ctx context.Context, a archive.Archive, d *differen
 }
 
 func (r *keyRestore) write(ctx context.Context, editor etcd.KeyEditor, d *difference) error {
-	edits, progress := d.pending(), ui.NewProgress(r.ErrOut)
-	w := keyWriter{editor: editor, liveLeases: d.liveLeases, ttls: r.archived.ttls, onProgress: func(done int) {
-		progress.Update("", fmt.Sprintf("Changing keys: %s of %s", ui.Number(done), ui.Number(len(edits))))
-	}}
-	err := w.writeAll(ctx, edits)
-	progress.End()
+	edits := d.pending()
+	w, err := r.writeEdits(ctx, editor, d)
 	if err != nil {
 		return fmt.Errorf("stopped after %s of %s keys: %w\nTo resume, run:\n  %s", ui.Number(w.written), ui.Number(len(edits)), err,
 			r.applyCommand(d))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
@@ -107,4 +108,21 @@ func (s *Session) ClusterOf(ctx context.Context, reader client.Reader, pod strin
 // SelectedVoters returns the healthy voters, the leader last, or only the one in --pod.
 func (m *Target) SelectedVoters(o *remote.Observation) []*observe.Member {
 	return slices.DeleteFunc(o.UsableVoters(), func(member *observe.Member) bool { return m.Pod != "" && member.Object.Name != m.Pod })
+}
+
+// KeyEditor connects to a voter of the named cluster, to read and change its keys.
+func (m *Target) KeyEditor(ctx context.Context, cluster string) (etcd.KeyEditor, *v1alpha2.EtcdCluster, error) {
+	o, err := m.Find(ctx, []string{cluster})
+	if err != nil {
+		return nil, nil, err
+	}
+	voter, err := o.AnyVoter()
+	if err != nil {
+		return nil, nil, err
+	}
+	editor, able := etcd.KeyEditorOf(voter)
+	if !able {
+		return nil, nil, errors.New("this connection to etcd does not support changing keys")
+	}
+	return editor, o.Cluster, nil
 }

@@ -1,6 +1,7 @@
 package maintain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,16 +13,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// keysPerUpdate is how often the progress is shown.
-const keysPerUpdate = 100
-
 // keyCopy holds the flags and counters of "copy-keys".
 type keyCopy struct {
 	*cli.Target
 	prefix    string
 	overwrite bool
 
-	copied, existing, leased int64
+	copied, existing, leased, refused int64
 }
 
 func copyKeysCommand(s *cli.Session) *cobra.Command {
@@ -42,11 +40,11 @@ would never expire.`,
 			if isSameCluster(args[0], args[1]) {
 				return errors.New("FROM and TO must be different clusters")
 			}
-			from, err := k.connectTo(cmd.Context(), args[0])
+			from, _, err := k.KeyEditor(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			to, err := k.connectTo(cmd.Context(), args[1])
+			to, _, err := k.KeyEditor(cmd.Context(), args[1])
 			if err != nil {
 				return err
 			}
@@ -72,64 +70,49 @@ func isSameCluster(one, other string) bool {
 	return errA == nil && errB == nil && a == b
 }
 
-func (k *keyCopy) connectTo(ctx context.Context, cluster string) (etcd.KeyCopier, error) {
-	o, err := k.Find(ctx, []string{cluster})
-	if err != nil {
-		return nil, err
-	}
-	voter, err := o.AnyVoter()
-	if err != nil {
-		return nil, err
-	}
-	copier, able := etcd.KeyCopierOf(voter)
-	if !able {
-		return nil, errors.New("this connection to etcd does not support copying keys")
-	}
-	return copier, nil
-}
-
-func (k *keyCopy) run(ctx context.Context, from, to etcd.KeyCopier) error {
-	ctx, stop := context.WithCancel(ctx)
+func (k *keyCopy) run(ctx context.Context, from, to etcd.KeyEditor) error {
+	reading, stop := context.WithCancel(ctx)
 	defer stop()
-	progress := ui.NewProgress(k.ErrOut)
-	defer progress.End()
-	var failed error
-	err := from.ReadPrefix(ctx, k.prefix, func(kv etcd.KeyValue) {
-		if failed != nil {
-			return
+	var tooLarge error
+	w := etcd.KeyWriter{Editor: to, Report: func(e etcd.Edit, refusal error) {
+		switch {
+		case refusal == nil:
+			k.copied++
+		case errors.Is(refusal, etcd.ErrKeyChanged):
+			k.existing++
+		default:
+			k.refused++
+			tooLarge = cmp.Or(tooLarge, fmt.Errorf("write the key %q: %w", e.Key, refusal))
 		}
+	}}
+	err := k.read(reading, from, "Copying keys", func(kv etcd.KeyValue) {
 		if kv.Lease != 0 {
 			k.leased++
-			return
-		}
-		written, err := to.WriteKey(ctx, kv, k.overwrite)
-		switch {
-		case err != nil:
-			failed = fmt.Errorf("write the key %q: %w", kv.Key, err)
+		} else if w.Add(ctx, etcd.Edit{Key: kv.Key, Value: kv.Value, Force: k.overwrite}) != nil {
 			stop()
-		case written:
-			k.copied++
-		default:
-			k.existing++
-		}
-		if done := k.copied + k.existing; done%keysPerUpdate == 0 {
-			progress.Update("", "Copying keys: "+ui.Number(done))
 		}
 	})
-	if failed != nil {
-		return failed
+	if errors.Is(err, etcd.ErrCompacted) {
+		err = fmt.Errorf("the source was compacted during the copy; run the command again: %w", err)
 	}
+	return cmp.Or(w.Flush(ctx), err, tooLarge)
+}
+
+func (k *keyCopy) read(ctx context.Context, from etcd.KeyReader, activity string, visit func(etcd.KeyValue)) error {
+	progress := ui.NewProgress(k.ErrOut)
+	defer progress.End()
+	_, err := from.ReadKeys(ctx, etcd.KeyQuery{Prefix: k.prefix, Progress: progress.Count(activity)}, visit)
 	return err
 }
 
 // preview counts the keys that run would write.
-func (k *keyCopy) preview(ctx context.Context, from, to etcd.KeyCopier) error {
+func (k *keyCopy) preview(ctx context.Context, from, to etcd.KeyReader) error {
 	exists := map[string]bool{}
-	if err := to.ReadPrefix(ctx, k.prefix, func(kv etcd.KeyValue) { exists[string(kv.Key)] = true }); err != nil {
+	if err := k.read(ctx, to, "Reading the keys of the destination", func(kv etcd.KeyValue) { exists[string(kv.Key)] = true }); err != nil {
 		return err
 	}
 	var added, replaced, skipped int64
-	err := from.ReadPrefix(ctx, k.prefix, func(kv etcd.KeyValue) {
+	err := k.read(ctx, from, "Reading the keys of the source", func(kv etcd.KeyValue) {
 		switch {
 		case kv.Lease != 0:
 			skipped++
@@ -161,6 +144,9 @@ func (k *keyCopy) summary(from, to string) string {
 		text += "; 1 with a lease is skipped"
 	case k.leased > 1:
 		text += fmt.Sprintf("; %s with a lease are skipped", ui.Number(k.leased))
+	}
+	if k.refused > 0 {
+		text += "; " + ui.Number(k.refused) + " too large for " + to
 	}
 	return text
 }

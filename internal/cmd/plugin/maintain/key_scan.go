@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -23,13 +24,16 @@ type keyScan struct {
 	creations []int64 // the sorted revisions of the keys that were written only once
 }
 
-func scanKeys(ctx context.Context, from *observe.Member, prefix string, visit func(etcd.KeyValue)) (*keyScan, error) {
+func scanKeys(ctx context.Context, s *cli.Session, from *observe.Member, prefix string, visit func(etcd.KeyValue)) (*keyScan, error) {
 	k := &keyScan{member: from}
-	reader, able := etcd.KeyCopierOf(from.Probe.Client)
+	reader, able := etcd.SaverOf(from.Probe.Client)
 	if !able {
 		return k, errors.New("this connection to etcd does not support reading all keys")
 	}
-	err := reader.ReadPrefix(ctx, prefix, func(kv etcd.KeyValue) {
+	progress := ui.NewProgress(s.ErrOut)
+	defer progress.End()
+	query := etcd.KeyQuery{Prefix: prefix, OutlastsCompaction: true, Progress: progress.Count("Reading keys")}
+	_, err := reader.ReadKeys(ctx, query, func(kv etcd.KeyValue) {
 		k.total.Keys++
 		k.total.Bytes += int64(len(kv.Key) + len(kv.Value))
 		if kv.Version == 1 {

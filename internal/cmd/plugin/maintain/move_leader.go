@@ -20,7 +20,11 @@ func moveLeaderCommand(s *cli.Session) *cobra.Command {
 	m, to := &cli.Target{Session: s}, ""
 	var cmd *cobra.Command
 	cmd = m.Command("move-leader CLUSTER", "Transfer leadership to another member",
-		`Transfer leadership to another member. Clients are not affected. Without --to, the target is chosen as by the operator.
+		`Transfer leadership to another member. Without --to, the target is chosen as by the operator.
+
+Raft drops the writes that arrive during the transfer, which takes some milliseconds. They fail, or hang until the
+client's timeout. So clients need short timeouts and retries.
+
 The operator may transfer leadership again later, for example before it restarts the leader.`,
 		`  kubectl etcd move-leader demo
   kubectl etcd move-leader demo --to demo-c9qpd`, func(ctx context.Context, o *remote.Observation) error {

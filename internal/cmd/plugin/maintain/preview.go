@@ -38,7 +38,7 @@ func (m *defragOptions) preview(o *remote.Observation, byOperator bool) {
 // databaseToCompact reads all keys for a dry run, if it can: metrics cannot tell a long history from a few large keys.
 func databaseToCompact(ctx context.Context, m *cli.Target, o *remote.Observation) plan.Database {
 	if from, err := memberToRead(m, o); m.DryRun && err == nil {
-		if keys, err := scanKeys(ctx, from, "", func(etcd.KeyValue) {}); err == nil {
+		if keys, err := scanKeys(ctx, m.Session, from, "", func(etcd.KeyValue) {}); err == nil {
 			d, _ := keys.database(ctx, m.Session, o)
 			return d
 		}

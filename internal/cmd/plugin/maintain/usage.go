@@ -99,7 +99,7 @@ func memberToRead(m *cli.Target, o *remote.Observation) (*observe.Member, error)
 
 func (m *usageOptions) readKeys(ctx context.Context, from *observe.Member, u *Usage) (*keyScan, error) {
 	groups := map[string]KeyGroup{}
-	keys, err := scanKeys(ctx, from, m.prefix, func(kv etcd.KeyValue) {
+	keys, err := scanKeys(ctx, m.Session, from, m.prefix, func(kv etcd.KeyValue) {
 		key := KeySize{Name: escapeKey(string(kv.Key)), Bytes: int64(len(kv.Key) + len(kv.Value)), Writes: kv.Version}
 		directory := directoryOf(key.Name, m.depth)
 		group := groups[directory]
@@ -119,6 +119,9 @@ func (m *usageOptions) readKeys(ctx context.Context, from *observe.Member, u *Us
 
 // rank adds a key to top if it is among those with the highest figure.
 func (m *usageOptions) rank(top []KeySize, key KeySize, figure func(KeySize) int64) []KeySize {
+	if len(top) == m.limit && figure(key) < figure(top[m.limit-1]) {
+		return top
+	}
 	at, _ := slices.BinarySearchFunc(top, key, func(a, b KeySize) int {
 		return cmp.Or(cmp.Compare(figure(b), figure(a)), cmp.Compare(a.Name, b.Name))
 	})
@@ -148,6 +151,9 @@ const noDirectory = "(no directory)"
 
 // escapeKey escapes a key as Go does, because keys may have any bytes.
 func escapeKey(key string) string {
+	if !strings.ContainsFunc(key, func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }) {
+		return key
+	}
 	quoted := strconv.Quote(key)
 	return quoted[1 : len(quoted)-1]
 }

@@ -3,13 +3,13 @@ package maintain
 import (
 	"context"
 	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
@@ -19,7 +19,7 @@ func verifyDataCommand(s *cli.Session) *cobra.Command {
 	m := &cli.Target{Session: s}
 	cmd := m.Command("verify CLUSTER", "Compare the data of the members",
 		`Compare the data of the members now. Up to 64 MiB, each member computes a hash. With more, the command reads all keys
-of each voter in small pages, so that writes are not blocked. This takes long over a slow connection.
+of each voter in pages, so that writes are not blocked, and shows its progress.
 
 Exit codes:
   0  all members hold the same data
@@ -32,7 +32,7 @@ Exit codes:
 			if o.State.NeedsPages() {
 				_, _ = fmt.Fprintf(s.ErrOut, "Reading up to %s from each voter.\n", bytesize.Format(o.PlannerInput.MostInUse()))
 			}
-			return compareData(ctx, o, s.Out)
+			return compareData(ctx, s, o)
 		})
 	cmd.Flags().BoolP("yes", "y", false, "Has no effect: the command never prompts")
 	cmd.Flags().Lookup("pod").Usage = "Find the cluster by the name of a member's Pod; all members are compared"
@@ -40,9 +40,11 @@ Exit codes:
 	return cmd
 }
 
-func compareData(ctx context.Context, o *remote.Observation, out io.Writer) error {
-	outcome := o.State.CompareData(ctx, o.PlannerInput)
-	if _, err := fmt.Fprintln(out, describeComparison(o, outcome)); err != nil {
+func compareData(ctx context.Context, s *cli.Session, o *remote.Observation) error {
+	progress := ui.NewProgress(s.ErrOut)
+	outcome := o.State.CompareData(ctx, o.PlannerInput, progress.Count("Comparing keys"))
+	progress.End()
+	if _, err := fmt.Fprintln(s.Out, describeComparison(o, outcome)); err != nil {
 		return err
 	}
 	switch {

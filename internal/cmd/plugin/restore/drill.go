@@ -195,7 +195,10 @@ func (r *recoverOptions) digestKeys(ctx context.Context) (digest etcd.KeyDigest,
 	if !able {
 		return digest, errors.New("this connection to etcd does not support reading all keys")
 	}
-	return etcd.DigestKeys(ctx, reader, 0)
+	progress := ui.NewProgress(r.ErrOut)
+	defer progress.End()
+	digest, _, err = etcd.DigestKeys(ctx, reader, etcd.KeyQuery{Progress: progress.Count("Reading keys")})
+	return digest, err
 }
 
 // destroyMajority deletes the volumes of a majority of the copy. It disables the operator for the copy meanwhile: otherwise the

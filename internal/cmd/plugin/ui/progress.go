@@ -17,12 +17,13 @@ type Progress struct {
 	width int  // of the terminal, 0 without one
 	Keep  bool // print every update on a line of its own
 	last  string
+	next  time.Time // of the next output of Count
 }
 
 // NewProgress returns a Progress that writes to out.
 func NewProgress(out io.Writer) *Progress {
 	width, _, _ := TerminalSize(out)
-	return &Progress{to: out, width: width}
+	return &Progress{to: out, width: width, next: time.Now().Add(countDelay)}
 }
 
 // Update shows the current activity. The figures change all the time, so they appear only on a terminal.
@@ -37,6 +38,32 @@ func (l *Progress) Update(activity, figures string) {
 		_, _ = fmt.Fprintln(l.to, activity)
 	}
 	l.last = activity
+}
+
+// Count shows nothing for countDelay. Then it updates a terminal every countRefresh, and prints a line every countPeriod elsewhere.
+const (
+	countDelay   = 2 * time.Second
+	countRefresh = 100 * time.Millisecond
+	countPeriod  = 10 * time.Second
+)
+
+// Count returns a function that shows how far a long activity is. whole is 0 if it is unknown.
+func (l *Progress) Count(activity string) func(done, whole int64) {
+	return func(done, whole int64) {
+		now := time.Now()
+		if now.Before(l.next) {
+			return
+		}
+		l.next = now.Add(countPeriod)
+		if l.width > 0 {
+			l.next = now.Add(countRefresh)
+		}
+		text := activity + ": " + Number(done)
+		if whole > 0 {
+			text += " of " + Number(whole)
+		}
+		l.Update(text, "")
+	}
 }
 
 // End removes the line from a terminal.

@@ -1,0 +1,150 @@
+package etcdtest_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/etcd"
+)
+
+// keyedMember is a single member that a test fills with keys.
+type keyedMember struct {
+	*signingCluster
+	etcd.KeyEditor
+}
+
+func newKeyedMember(t *testing.T, version string) keyedMember {
+	c := &signingCluster{processes: newProcesses(t, version), t: t}
+	c.start("a", "")
+	member, _ := etcd.KeyEditorOf(c.dial("a"))
+	c.await(nil, func() error { return member.Read(t.Context()) })
+	return keyedMember{c, member}
+}
+
+// write creates keys, and counts the refusals.
+func (m keyedMember) write(prefix string, keys, valueBytes int) (refusals map[error]int) {
+	refusals = map[error]int{}
+	w := etcd.KeyWriter{Editor: m, Report: func(_ etcd.Edit, refusal error) { refusals[refusal]++ }}
+	value := make([]byte, valueBytes)
+	for i := range keys {
+		must(m.t, w.Add(m.t.Context(), etcd.Edit{Key: fmt.Appendf(nil, "%s%06d", prefix, i), Value: value}))
+	}
+	must(m.t, w.Flush(m.t.Context()))
+	return refusals
+}
+
+func (m keyedMember) read(q etcd.KeyQuery) (keys []string, err error) {
+	_, err = m.ReadKeys(within(m.t, 2*time.Minute), q, func(kv etcd.KeyValue) { keys = append(keys, string(kv.Key)) })
+	if !slices.IsSorted(keys) || len(slices.Compact(slices.Clone(keys))) != len(keys) {
+		m.t.Error("keys are out of order, or repeated")
+	}
+	return keys, err
+}
+
+// growth returns by how much the sum of a metric grows while do runs.
+func (m keyedMember) growth(metric string, do func()) float64 {
+	sum := func() (all float64) {
+		response, err := http.Get(m.MetricsAddress("a") + "/metrics")
+		must(m.t, err)
+		defer response.Body.Close()
+		page, err := io.ReadAll(response.Body)
+		must(m.t, err)
+		for _, found := range regexp.MustCompile(`(?m)^`+metric+`\S* (\S+)$`).FindAllSubmatch(page, -1) {
+			value, _ := strconv.ParseFloat(string(found[1]), 64)
+			all += value
+		}
+		return all
+	}
+	before := sum()
+	do()
+	return sum() - before
+}
+
+func TestRealMembersSendEachValueOnceInFewRequests(t *testing.T) {
+	onEachVersion(t, func(t *testing.T, version string) {
+		const large, small = 1_500_000, 20_000
+		m := newKeyedMember(t, version)
+		m.write("a/", 20, large)
+		m.write("b/"+strings.Repeat("long", 50), small, 10)
+		var requests, streams float64
+		sent := m.growth("etcd_network_client_grpc_sent_bytes_total", func() {
+			requests = m.growth("grpc_server_started_total", func() {
+				streams = m.growth(`grpc_server_handled_total{grpc_code="OK",grpc_method="RangeStream"`, func() {
+					if keys, err := m.read(etcd.KeyQuery{}); err != nil || len(keys) != 20+small {
+						t.Errorf("got %d keys, %v", len(keys), err)
+					}
+				})
+			})
+		})
+		if sent > 20*large+300*small || requests > 100 || (streams > 0) != strings.HasPrefix(version, "3.7") {
+			t.Errorf("the member sent %.0f bytes in %.0f responses, of which %.0f were streams", sent, requests, streams)
+		}
+	})
+}
+
+// RangeStream alone would load all large values in one chunk.
+func TestRealMembersNeverLoadManyLargeValuesAtOnce(t *testing.T) {
+	onEachVersion(t, func(t *testing.T, version string) {
+		const count, large = 160, 1_500_000
+		m := newKeyedMember(t, version)
+		m.write("a/", 5000, 10)
+		m.write("b/", count, large)
+		sent := m.growth("etcd_network_client_grpc_sent_bytes_total", func() {
+			if keys, err := m.read(etcd.KeyQuery{}); err != nil || len(keys) != 5000+count {
+				t.Errorf("got %d keys, %v", len(keys), err)
+			}
+		})
+		if refused := sent - count*large; refused > 110e6 {
+			t.Errorf("the member has built %.0f MB of responses that were too large", refused/1e6)
+		}
+	})
+}
+
+func TestRealCompactionEndsAReadUnlessItMayOutlastThat(t *testing.T) {
+	onEachVersion(t, func(t *testing.T, version string) {
+		m := newKeyedMember(t, version)
+		m.write("a/", 3000, 10)
+		for outlasts, want := range map[bool]error{false: etcd.ErrCompacted, true: nil} {
+			isCompacted := false
+			keys, err := m.read(etcd.KeyQuery{Prefix: "a/", OutlastsCompaction: outlasts, Progress: func(_, _ int64) {
+				if !isCompacted {
+					isCompacted = true
+					put, err := m.direct(t, "a").Put(t.Context(), "other", "")
+					must(t, err)
+					m.processes.Compact(t, "a", put.Header.Revision)
+				}
+			}})
+			if !errors.Is(err, want) || (len(keys) == 3000) != outlasts {
+				t.Errorf("OutlastsCompaction is %t: got %d keys, %v", outlasts, len(keys), err)
+			}
+		}
+	})
+}
+
+func TestRealWriterKeepsExistingKeysWithFewTransactions(t *testing.T) {
+	onEachVersion(t, func(t *testing.T, version string) {
+		m := newKeyedMember(t, version)
+		m.write("a/", 1000, 10)
+		var got map[error]int
+		requests := m.growth("grpc_server_started_total", func() { got = m.write("a/", 2000, 20) })
+		if got[nil] != 1000 || got[etcd.ErrKeyChanged] != 1000 || requests > 20 {
+			t.Errorf("got %v with %.0f requests", got, requests)
+		}
+		bytes := 0
+		_, err := m.ReadKeys(t.Context(), etcd.KeyQuery{}, func(kv etcd.KeyValue) { bytes += len(kv.Value) })
+		if err != nil || bytes != 1000*10+1000*20 {
+			t.Errorf("the values have %d bytes, %v", bytes, err)
+		}
+		if got := m.write("b/", 1, 2<<20); got[etcd.ErrEditTooLarge] != 1 {
+			t.Errorf("a value above the limit: got %v", got)
+		}
+	})
+}
