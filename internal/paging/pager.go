@@ -14,7 +14,9 @@ const (
 	ResponseBytes = 16 << 20
 
 	// usualBytes is the size of a page if its values are like those of the last one.
-	usualBytes = 2 << 20
+	// A stream divides it into chunks.
+	usualBytes       = 2 << 20
+	usualStreamBytes = 8 << 20
 	// worstBytes is the most that a member may have to load at once, whatever the values are. It needs as much again to encode them.
 	worstBytes = 96 << 20
 	// storedOverhead is the least that a key takes in the database, besides its name and its value.
@@ -95,7 +97,7 @@ func (p *Pager) Advance(r Result) {
 	wanted := p.safeLimit()
 	if r.Keys > 0 {
 		p.largest = max(p.largest, r.Bytes/r.Keys)
-		wanted = max(1, min(wanted, r.Keys*usualBytes/max(r.Bytes, 1)))
+		wanted = max(1, min(wanted, r.Keys*p.usualBytes()/max(r.Bytes, 1)))
 	}
 	switch {
 	case r.Left > 0:
@@ -119,6 +121,13 @@ func (p *Pager) Shrink() bool {
 	p.waryLimit = max(1, min(failed/2, ResponseBytes/p.largest))
 	p.Page.Limit = p.waryLimit
 	return failed > 1
+}
+
+func (p *Pager) usualBytes() int64 {
+	if p.Page.Stream {
+		return usualStreamBytes
+	}
+	return usualBytes
 }
 
 // safeLimit returns how many keys a page may have, so that the member never loads more than worstBytes at once.
