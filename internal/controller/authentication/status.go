@@ -8,7 +8,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
@@ -17,6 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
+
+const statusAttempts = 5
 
 // finishReconcile writes the status and returns the time until the next reconcile. It adds what is wrong or unusual about the Secrets of
 // the spec to the message of the decision.
@@ -37,10 +41,37 @@ func (r *Reconciler) finishReconcile(ctx context.Context, s *authState, d auth.D
 // and records Events. acted is true if the step of d was taken. The rest of status belongs to other controllers.
 func (r *Reconciler) updateStatus(ctx context.Context, s *authState, d auth.Decision, acted bool) error {
 	before := s.cluster
-	after := before.DeepCopy()
-	conditions := condition.NewWriter(&after.Status.Conditions, before.Generation, r.Now())
+	err := r.patchStatus(ctx, s, d)
+	for attempt := 1; attempt < statusAttempts && apierrors.IsConflict(err) && r.catchUp(ctx, s); attempt++ {
+		err = r.patchStatus(ctx, s, d)
+	}
+	if err == nil {
+		r.recordEvents(before, d, acted)
+	}
+	return err
+}
+
+// catchUp reads the cluster again. It reports whether others have changed only parts that no step depends on. The record may hold many
+// steps by now, which would otherwise be repeated whenever another controller has written its part of the status.
+func (r *Reconciler) catchUp(ctx context.Context, s *authState) bool {
+	relevant := func(c *v1alpha2.EtcdCluster) []any {
+		st := &c.Status
+		return []any{c.UID, c.Generation, c.Annotations, st.ClusterID, st.Recovery, st.Promotion, st.AuthEnabled, st.Auth, st.AuthHistory}
+	}
+	now := &v1alpha2.EtcdCluster{}
+	err := r.APIReader.Get(ctx, client.ObjectKeyFromObject(s.cluster), now)
+	if err != nil || !equality.Semantic.DeepEqual(relevant(now), relevant(s.cluster)) {
+		return false
+	}
+	s.cluster = now
+	return true
+}
+
+func (r *Reconciler) patchStatus(ctx context.Context, s *authState, d auth.Decision) error {
+	after := s.cluster.DeepCopy()
+	conditions := condition.NewWriter(&after.Status.Conditions, after.Generation, r.Now())
 	if s.hasNoRecord { // nothing is left to manage
-		after.Status.Auth = recordWithoutSpec(before)
+		after.Status.Auth = recordWithoutSpec(s.cluster)
 		after.Status.AuthEnabled = false
 		conditions.Remove(v1alpha2.ConditionAuthReady)
 	} else {
@@ -51,13 +82,13 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *authState, d auth.Deci
 		}
 		conditions.Set(v1alpha2.ConditionAuthReady, d.Status == progress.Ready, d.Reason, d.Message)
 	}
-	if !equality.Semantic.DeepEqual(before.Status, after.Status) {
-		if err := kube.PatchStatus(ctx, r.Client, before, after); err != nil {
-			return err
-		}
-		s.cluster = after
+	if equality.Semantic.DeepEqual(s.cluster.Status, after.Status) {
+		return nil
 	}
-	r.recordEvents(before, d, acted)
+	if err := kube.PatchStatus(ctx, r.Client, s.cluster, after); err != nil {
+		return err
+	}
+	s.cluster = after
 	return nil
 }
 

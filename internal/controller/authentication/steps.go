@@ -29,7 +29,7 @@ func (r *Reconciler) takeSteps(ctx context.Context, s *authState, client etcd.Cl
 				return 0, err
 			}
 		}
-		isRecordPending = !isForEtcd
+		isRecordPending = !isForEtcd && (isRecordPending || !isAfterTheFact(d.Step))
 		if err := r.takeStep(ctx, s, client, d); err != nil {
 			if taken > 1 { // etcd may have acknowledged a password
 				err = errors.Join(err, r.updateStatus(ctx, s, d, false))
@@ -52,6 +52,16 @@ func (r *Reconciler) takeSteps(ctx context.Context, s *authState, client etcd.Cl
 func changesOnlyRecord(step auth.Step) bool {
 	_, is := (auth.Record{}).With(step)
 	return is
+}
+
+// isAfterTheFact reports whether a step only records what etcd shows. Losing it does no harm: the next observation leads to it again.
+func isAfterTheFact(step auth.Step) bool {
+	switch step.(type) {
+	case auth.ForgetUser, auth.ForgetRole, auth.RecordPassword:
+		return true
+	default:
+		return false
+	}
 }
 
 // nextRoutineStep adds a step to the observation, and returns the one after it. It returns false if that needs a new observation.

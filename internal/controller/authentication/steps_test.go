@@ -32,6 +32,17 @@ func (w *world) declareMany(n int) {
 func TestUsersAndRolesTakeLinearWork(t *testing.T) {
 	const users = 63
 	w := settledWorld(t)
+	patches := 0
+	w.Client = kubetest.Intercept(w.Client, func(_ kubetest.Request, send func() error) error {
+		before := w.cluster().ResourceVersion
+		err := send()
+		if c := w.cluster(); c.ResourceVersion != before { // the cluster controller reacts
+			patches++
+			c.Status.ReadyMembers = int32(patches)
+			kubetest.Must(t, w.store.Status().Update(t.Context(), c))
+		}
+		return err
+	})
 	for _, change := range []struct {
 		name   string
 		make   func()
@@ -44,10 +55,11 @@ func TestUsersAndRolesTakeLinearWork(t *testing.T) {
 	} {
 		change.make()
 		w.calls.Store(0)
+		patches = 0
 		w.advance()
 		w.expectReady(v1alpha2.ReasonAsDesired)
-		if calls := w.calls.Load(); calls > 1+10*change.writes || calls > 1500 {
-			t.Errorf("%s: %d calls to etcd for %d writes", change.name, calls, change.writes)
+		if calls := w.calls.Load(); calls > 1+10*change.writes || calls > 1500 || patches > 20 {
+			t.Errorf("%s: %d calls to etcd and %d patches for %d writes", change.name, calls, patches, change.writes)
 		}
 	}
 }
@@ -56,10 +68,11 @@ func TestAUserThatOthersCreateBetweenTwoStepsIsNotClaimed(t *testing.T) {
 	w := settledWorld(t)
 	w.declareMany(3)
 	w.Client = kubetest.Intercept(w.store, func(_ kubetest.Request, send func() error) error {
-		w.inReconcile = false
-		defer func() { w.inReconcile = true }()
-		_ = w.dialAs("root", "first-secret").AddUser(t.Context(), "u2", etcd.NewSecret("their-secret")) // only the first call succeeds
-		return send()
+		err := send()
+		if len(w.cluster().Status.Auth.Roles) > 1 { // the operator is about to create the roles; only the first call succeeds
+			_ = w.dialAs("root", "first-secret").AddUser(t.Context(), "u2", etcd.NewSecret("their-secret"))
+		}
+		return err
 	})
 	for range 10 {
 		_, err := w.pass()

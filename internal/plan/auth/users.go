@@ -32,14 +32,17 @@ func (a State) canGrant(role string) bool {
 
 // ensureRoles records and creates the declared roles, and grants the permissions that they lack. It revokes nothing.
 func ensureRoles(a State) (Decision, bool) {
+	for _, want := range a.Want.Roles { // all records come first, so that one write can store them
+		if !slices.Contains(a.Record.Roles, want.Name) && !a.isForeignRole(want.Name) {
+			return takeStep(RecordRole{want.Name}, reasons.KeepingRoles, "recording that the operator manages role %s", want.Name)
+		}
+	}
 	for _, want := range a.Want.Roles {
 		if a.isForeignRole(want.Name) {
 			continue
 		}
 		have, exists := a.Observed.role(want.Name)
 		switch {
-		case !slices.Contains(a.Record.Roles, want.Name):
-			return takeStep(RecordRole{want.Name}, reasons.KeepingRoles, "recording that the operator manages role %s", want.Name)
 		case a.isHeld(roleItem(want.Name)):
 			continue
 		case !exists:
@@ -132,31 +135,35 @@ func (p Permission) keys() string {
 	return fmt.Sprintf("keys from %q up to %q", p.Key, p.RangeEnd)
 }
 
-// ensureUsers records and creates the declared users, sets their passwords, and grants the roles that they lack.
-func ensureUsers(a State) (Decision, bool) {
+// ensureUsers records and creates the declared users, sets their passwords, and grants the roles that they lack. As for roles, all records
+// come first.
+func ensureUsers(a State) (first Decision, found bool) {
 	for _, want := range a.Want.Users {
-		if a.isForeignUser(want.Name) {
-			continue
+		d, ok := a.nextForUser(want)
+		if _, isRecord := d.Step.(RecordUser); isRecord {
+			return d, true
 		}
-		have, exists := a.Observed.user(want.Name)
-		isHeld := a.isHeld(userItem(want.Name)) // a promoted standby keeps the primary's version of the user
-		if isHeld && !exists {
-			continue
-		}
-		if a.isHeld(passwordItem(want.Name)) {
-			want.Password = ""
-		}
-		if d, ok := a.ensureUser(want, have, exists); ok {
-			return d, ok
-		}
-		if isHeld || !exists {
-			continue
-		}
-		if d, ok := a.grantRoles(want, have.Roles); ok {
-			return d, ok
+		if ok && !found {
+			first = d
+			found = true
 		}
 	}
-	return Decision{}, false
+	return first, found
+}
+
+func (a State) nextForUser(want User) (Decision, bool) {
+	have, exists := a.Observed.user(want.Name)
+	isHeld := a.isHeld(userItem(want.Name)) // a promoted standby keeps the primary's version of the user
+	if a.isForeignUser(want.Name) || (isHeld && !exists) {
+		return Decision{}, false
+	}
+	if a.isHeld(passwordItem(want.Name)) {
+		want.Password = ""
+	}
+	if d, ok := a.ensureUser(want, have, exists); ok || isHeld || !exists {
+		return d, ok
+	}
+	return a.grantRoles(want, have.Roles)
 }
 
 // ensureUser creates a user and sets its password. Before a password changes, the operator records it as unknown. Otherwise, after a crash
