@@ -322,8 +322,8 @@ test-release: $(TESTBED) $(TOOLS)/helm ## Install, upgrade and remove the operat
 	env -u KUBECONFIG test/release/run.sh
 
 .PHONY: bench
-bench: $(TESTBED) ## Measure the operator on the testbed, and compare it with a plain StatefulSet (make testbed-up deploy first)
-	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --etcd 3.5.35,3.6.16,3.7.4 --with s3
+bench: $(TESTBED) build ## Measure the operator on the testbed, and compare it with a plain StatefulSet (make testbed-up deploy first)
+	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --etcd 3.5.35,3.6.16,3.7.4,3.7.5 --with s3
 	go test -tags=$(TAGS),bench -count=1 -timeout 3h -v ./test/bench/ $(ARGS)
 
 .PHONY: bench-fleet

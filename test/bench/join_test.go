@@ -68,9 +68,4 @@ func TestJoin(t *testing.T) {
 	p.must(err)
 	fmt.Printf("\n3 members with %d MB, --dns-wait=0s; goals: 180 s, and no gap above 1 s\n", megabytes)
 	fmt.Printf("  %-20s %6.1f s, longest gap %.2f s\n", "join, with snapshot", took.Seconds(), longest.Seconds())
-
-	p.await("ready", p.ready)
-	p.measureRollout(&rollout{name: "rolling restart", change: func(o *v1alpha2.EtcdCluster, _ int) {
-		o.Spec.Options.SnapshotCount = new(int64(5000))
-	}}, 0)
 }

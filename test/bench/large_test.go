@@ -36,11 +36,7 @@ func TestLargeDatabase(t *testing.T) {
 	}
 	p := newLargeCluster(t, b, megabytes)
 	fmt.Printf("\n%d MB of data, in files of %s\n\n", megabytes, p.refresh().Status.DBSize)
-	defer func() {
-		fmt.Printf("\n%-12s %8s %14s %12s %12s %10s %10s\n",
-			"OPERATION", "SECONDS", "FAILED WRITES", "SLOWEST", "OPERATOR MB", "AGENT MB", "MB READ")
-		fmt.Print(strings.Join(p.rows, ""))
-	}()
+	defer p.printRows()
 	for _, o := range []struct {
 		name string
 		run  func()
@@ -99,6 +95,12 @@ func withLessMemoryThan(megabytes int) corev1.ResourceRequirements {
 	return corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceMemory: mebibytes(megabytes * 3 / 4)}}
 }
 
+func (p *largeCluster) printRows() {
+	fmt.Printf("\n%-13s %8s %14s %12s %12s %10s %10s\n",
+		"OPERATION", "SECONDS", "FAILED WRITES", "SLOWEST", "OPERATOR MB", "AGENT MB", "MB READ")
+	fmt.Print(strings.Join(p.rows, ""))
+}
+
 // measure prints what an operation costs.
 func (p *largeCluster) measure(name string, run func()) {
 	p.await("ready", p.ready)
@@ -113,7 +115,7 @@ func (p *largeCluster) measure(name string, run func()) {
 	acks := journal.Acks()
 	p.await("writes", func() bool { return journal.Acks() > acks+100 })
 	operator, agent := peaks()
-	row := fmt.Sprintf("%-12s %8.1f %14d %12.2f %12d %10d %10d\n", name, took.Seconds(), p.failedWrites()-failed,
+	row := fmt.Sprintf("%-13s %8.1f %14d %12.2f %12d %10d %10d\n", name, took.Seconds(), p.failedWrites()-failed,
 		p.load.TakeSlowest().Seconds(), operator/1e6, agent/1e6, read)
 	p.rows = append(p.rows, row)
 	fmt.Print(row)
