@@ -27,6 +27,7 @@ type leases struct {
 	known     map[int64]int64 // the TTL of each ID; 0 if the lease had expired
 	failed    []int64         // IDs whose TTL lookup failed during the last watch, to be retried; at most 4*maxLookups
 	changed   map[int64]bool  // granted or ended since the last call of recordLeases
+	keyed     map[int64]bool  // recorded together with a key
 	listedAt  time.Time       // when all were last recorded
 	sinceList int             // changes that were recorded since then; a restore keeps them in memory
 }
@@ -74,6 +75,7 @@ func (l *leases) active() map[int64]int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	maps.DeleteFunc(l.known, func(_, ttl int64) bool { return ttl == 0 })
+	maps.DeleteFunc(l.keyed, func(id int64, _ bool) bool { return l.known[id] == 0 })
 	all := maps.Clone(l.known)
 	maps.DeleteFunc(all, func(_, ttl int64) bool { return ttl == pendingTTL })
 	return all
@@ -99,6 +101,22 @@ func (f *watcher) addLease(l archive.Lease) error {
 	f.leases.known[l.ID] = l.TTL
 	f.leases.changed[l.ID] = true
 	return f.recorder.addSample(func(w *archive.Writer) error { return w.AddLeases(f.Now(), l) })
+}
+
+// repeatWithFirstKey records a known lease again, if no key had it so far. A restore or a standby may skip the segment with its first
+// record, and the next full list may be an hour away.
+func (f *watcher) repeatWithFirstKey(id int64) error {
+	f.leases.mu.Lock()
+	defer f.leases.mu.Unlock()
+	if f.leases.keyed[id] {
+		return nil
+	}
+	f.leases.keyed[id] = true
+	ttl := f.leases.known[id]
+	if ttl <= 0 { // its lookup records it
+		return nil
+	}
+	return f.recorder.addSample(func(w *archive.Writer) error { return w.AddLeases(f.Now(), archive.Lease{ID: id, TTL: ttl}) })
 }
 
 func (f *watcher) addLeasesOf(file string) error {

@@ -3,12 +3,17 @@ package archiver
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
+	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
 )
 
 // leasingFeed is a cluster without writes. Its leases are the numbers from first to last.
@@ -61,6 +66,41 @@ func TestAFewChangesDoNotStoreAllLeasesAgain(t *testing.T) {
 	}
 	if lists < 1 || lists > 2 {
 		t.Errorf("all leases were stored %d times in about an hour", lists)
+	}
+}
+
+// The time of a base is later than its content, so a restore skips the segment in which the archiver has found the lease.
+func TestAKeyKeepsALeaseThatWasGrantedWhileTheBaseWasTaken(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	folder, feed := &storetest.Memory{}, &leasingFeed{first: 1, last: 1}
+	in, source := archive.Archive{Folder: folder}, archivetest.New(t, folder, archive.Timeline{ID: "a"})
+	s := newSession(t, feed, func() time.Time { return source.Now })
+	s.recorder.writer = source.Writer
+	must(s.syncLeases(t.Context()))
+	source.Flush()
+	source.Now = source.Now.Add(time.Second)
+	file := source.Snapshot()
+
+	ids, _ := feed.Leases(t.Context())
+	var lookups errgroup.Group
+	s.prepare(t.Context(), must, &lookups, []etcd.Event{{Key: []byte("a"), ModRevision: 2, Lease: ids[0]}}).leases.Wait()
+	source.Txn(archivetest.Op{Key: "a", Lease: ids[0]})
+	source.Flush()
+
+	plan, err := in.Resolve(t.Context(), archive.Target{})
+	must(err)
+	_, got, err := in.ReadPrefix(t.Context(), plan, file, nil)
+	if want := []archive.Lease{{ID: ids[0], TTL: 60}}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got the leases %v, %v; want %v", got, err, want)
+	}
+	s.prepare(t.Context(), must, &lookups, []etcd.Event{{Key: []byte("b"), ModRevision: 3, Lease: ids[0]}})
+	if !source.Writer.IsEmpty() {
+		t.Error("the second key has stored the lease again")
 	}
 }
 

@@ -91,7 +91,13 @@ func (s *session) prepare(ctx context.Context, fail func(error), lookups *errgro
 	a := &pendingChange{Change: archive.Change{Revision: events[0].ModRevision, Rows: make([]archive.Row, len(events))}}
 	for i, e := range events {
 		a.Rows[i] = rowOf(e)
-		if e.Lease == 0 || !s.leases.beginLookup(e.Lease) {
+		if e.Lease == 0 {
+			continue
+		}
+		if err := s.repeatWithFirstKey(e.Lease); err != nil {
+			fail(err)
+		}
+		if !s.leases.beginLookup(e.Lease) {
 			continue
 		}
 		a.leases.Add(1)

@@ -38,7 +38,10 @@ type watcher struct {
 }
 
 func newWatcher(a *Archiver) *watcher {
-	return &watcher{Archiver: a, leases: leases{known: map[int64]int64{}, changed: map[int64]bool{}}, users: users{archived: untouchedAuth}}
+	return &watcher{
+		Archiver: a, users: users{archived: untouchedAuth},
+		leases: leases{known: map[int64]int64{}, changed: map[int64]bool{}, keyed: map[int64]bool{}},
+	}
 }
 
 func (f *watcher) run(ctx context.Context) {
