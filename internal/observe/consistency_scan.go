@@ -78,6 +78,9 @@ func (s *Scan) advance(ctx context.Context, all []voter) bool {
 	s.pages.Page.Revision = 0 // it may be compacted
 	if errors.Is(err, etcd.ErrBadResponse) || errors.Is(err, context.DeadlineExceeded) {
 		s.pages.Shrink()
+		if s.failures >= maxRounds-2 { // values may be larger than the cluster accepts now
+			s.pages.Page.Limit = 1
+		}
 	}
 	s.failures++
 	if s.failures == maxRounds {
