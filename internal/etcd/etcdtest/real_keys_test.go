@@ -148,3 +148,31 @@ func TestRealWriterKeepsExistingKeysWithFewTransactions(t *testing.T) {
 		}
 	})
 }
+
+func TestRealReadsAndWritesOutlastChangesOfUsers(t *testing.T) {
+	onEachVersion(t, func(t *testing.T, version string) {
+		const count = 1500
+		c := newSigningCluster(t, version)
+		editor, _ := etcd.KeyEditorOf(c.root)
+		m, admin := keyedMember{c, editor}, c.dial("a")
+		m.write("a/", count, 20_000)
+		copied, read := 0, 0
+		w := etcd.KeyWriter{Editor: m, Report: func(_ etcd.Edit, refusal error) {
+			if refusal == nil {
+				copied++
+			}
+		}}
+		_, err := m.ReadKeys(t.Context(), etcd.KeyQuery{Prefix: "a/"}, func(kv etcd.KeyValue) {
+			if want := fmt.Sprintf("a/%06d", read); string(kv.Key) != want {
+				t.Fatalf("got the key %s, want %s", kv.Key, want)
+			}
+			if read++; read%200 == 1 { // this ends the token, also within a stream
+				must(t, admin.AddRole(t.Context(), fmt.Sprint("role", read)))
+			}
+			must(t, w.Add(t.Context(), etcd.Edit{Key: append([]byte("b"), kv.Key...), Value: kv.Value}))
+		})
+		if err = errors.Join(err, w.Flush(t.Context())); err != nil || read != count || copied != count {
+			t.Errorf("read %d keys and copied %d, %v", read, copied, err)
+		}
+	})
+}

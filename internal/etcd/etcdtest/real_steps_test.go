@@ -1,0 +1,40 @@
+package etcdtest_test
+
+import (
+	"testing"
+
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcdauth"
+	"github.com/cozystack/etcd-operator/internal/plan/auth"
+)
+
+func TestRealAuthRevisionRisesByOneWithEachRoutineStep(t *testing.T) {
+	onEachVersion(t, func(t *testing.T, version string) {
+		root, ctx := newSigningCluster(t, version).root, within(t, timeout)
+		status, err := root.AuthStatus(ctx)
+		must(t, err)
+		observed := auth.Observed{Enabled: true, Revision: status.Revision}
+		read, write := auth.Permission{Key: "k", Access: auth.AccessRead}, auth.Permission{Key: "k", Access: auth.AccessWrite}
+		for _, step := range []auth.Step{
+			auth.AddRole{Role: "r"}, auth.GrantPermission{Role: "r", Permission: read}, auth.GrantPermission{Role: "r", Permission: write},
+			auth.AddUser{User: "u"}, auth.SetPassword{User: "u"}, auth.GrantRole{User: "u", Role: "r"}, auth.RevokeRole{User: "u", Role: "r"},
+			auth.GrantRole{User: "u", Role: "r"}, auth.RevokePermission{Role: "r", Permission: write}, auth.DeleteRole{Role: "r"},
+			auth.DeleteUser{User: "u"},
+		} {
+			switch step.(type) {
+			case auth.AddUser: // a Connection sends no password without TLS
+				must(t, root.AddUser(ctx, "u", etcd.NewSecret("first")))
+			case auth.SetPassword:
+				must(t, root.ChangePassword(ctx, "u", etcd.NewSecret("second")))
+			default:
+				must(t, etcdauth.Connection{}.TakeStep(ctx, root, step))
+			}
+			if etcdauth.IsUnchanged(ctx, root, observed) {
+				t.Errorf("%#v goes unnoticed", step)
+			}
+			if observed = observed.After(step); !etcdauth.IsUnchanged(ctx, root, observed) {
+				t.Fatalf("after %#v, etcd is not at revision %d", step, observed.Revision)
+			}
+		}
+	})
+}
