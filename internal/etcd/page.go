@@ -43,6 +43,7 @@ func (c *client) readPage(ctx context.Context, p paging.Page, visit func(*mvccpb
 	request := &etcdserverpb.RangeRequest{
 		Key: []byte(cmp.Or(p.From, openEnd)), RangeEnd: []byte(cmp.Or(p.To, openEnd)), Limit: p.Limit, Revision: p.Revision, Serializable: true,
 	}
+	var before int64 // keys of an earlier request
 	take := func(response *etcdserverpb.RangeResponse) error {
 		if r.Keys+int64(len(response.GetKvs())) > p.Limit {
 			return fmt.Errorf("%w: it has more keys than were requested", ErrBadResponse)
@@ -51,7 +52,7 @@ func (c *client) readPage(ctx context.Context, p paging.Page, visit func(*mvccpb
 			r.Add(kv.Key, len(kv.Value))
 			visit(kv)
 		}
-		r.Left = max(0, response.GetCount()-r.Keys) // only the last chunk of a stream has a count
+		r.Left = max(0, before+response.GetCount()-r.Keys) // only the last chunk of a stream has a count
 		return nil
 	}
 	if p.Stream {
@@ -62,12 +63,26 @@ func (c *client) readPage(ctx context.Context, p paging.Page, visit func(*mvccpb
 		r.Streamed = codeOf(err) != codes.Unimplemented && !errors.Is(err, ErrLearnerRefuses)
 	}
 	if !r.Streamed {
-		err = c.read(ctx, func(ctx context.Context, _ *services) error {
-			response, err := etcdserverpb.NewKVClient(c.conn).Range(ctx, request)
-			return cmp.Or(err, take(response))
-		})
+		request.Limit = p.LimitAtOnce()
+		err = c.plainRange(ctx, request, take)
+	}
+	if !r.Streamed && err == nil && r.Left > 0 && r.Keys < p.Limit { // the page was meant for a stream
+		before = r.Keys
+		request.Key = []byte(r.Last + "\x00")
+		request.Limit = p.Limit - r.Keys
+		err = c.plainRange(ctx, request, take)
 	}
 	return r, err
+}
+
+func (c *client) plainRange(ctx context.Context, request *etcdserverpb.RangeRequest, take func(*etcdserverpb.RangeResponse) error) error {
+	return c.read(ctx, func(ctx context.Context, _ *services) error {
+		response, err := etcdserverpb.NewKVClient(c.conn).Range(ctx, request)
+		if err != nil {
+			return err
+		}
+		return take(response)
+	})
 }
 
 func isStreamRetryable(err error) bool {

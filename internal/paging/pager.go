@@ -13,8 +13,7 @@ const (
 	// ResponseBytes is the size of the largest response that a client should accept.
 	ResponseBytes = 16 << 20
 
-	// usualBytes is the size of a page if its values are like those of the last one.
-	// A stream divides it into chunks.
+	// usualBytes is the size of a page if its values are like those of the last one. A stream divides its page into chunks.
 	usualBytes       = 2 << 20
 	usualStreamBytes = 8 << 20
 	// worstBytes is the most that a member may have to load at once, whatever the values are. It needs as much again to encode them.
@@ -34,6 +33,15 @@ type Page struct {
 	Limit    int64  // in keys
 	Revision int64  // 0 means the latest
 	Stream   bool   // use RangeStream, if the member has it
+}
+
+// LimitAtOnce returns how many keys of the page one response may have. A member without RangeStream needs two for a page that was meant
+// for a stream, as after a downgrade.
+func (p Page) LimitAtOnce() int64 {
+	if p.Stream {
+		return min(p.Limit, (p.Limit+firstChunk)/2)
+	}
+	return p.Limit
 }
 
 // Result describes the response to a Page.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/paging"
 )
 
 // keyedMember is a single member that a test fills with keys.
@@ -104,6 +105,18 @@ func TestRealMembersNeverLoadManyLargeValuesAtOnce(t *testing.T) {
 		})
 		if refused := sent - count*large; refused > 110e6 {
 			t.Errorf("the member has built %.0f MB of responses that were too large", refused/1e6)
+		}
+	})
+}
+
+// Voters of different versions must agree on such a page.
+func TestRealPageForAStreamComesInPartsOnEveryVersion(t *testing.T) {
+	onEachVersion(t, func(t *testing.T, version string) {
+		m := newKeyedMember(t, version)
+		m.write("a/", 200, 200_000)
+		page, err := m.HashPage(t.Context(), paging.Page{Limit: 118, Stream: true}) // in one response, that would exceed 16 MiB
+		if err != nil || page.Keys != 118 || page.Left != 82 || page.Last != "a/000117" {
+			t.Errorf("got %+v, %v", page, err)
 		}
 	})
 }
