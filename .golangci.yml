@@ -180,7 +180,8 @@ linters:
             - github.com/cozystack/etcd-operator/internal/untrusted
         etcd:
           list-mode: lax
-          files: ["**/internal/etcd/**/*.go", "**/internal/etcd/*.go", "!**/etcdtest/real_tokens_test.go"] # it tries the operator's own flags
+          files: ["**/internal/etcd/**/*.go", "**/internal/etcd/*.go", "!**/etcdtest/real_tokens_test.go",
+            "!**/etcdtest/real_steps_test.go"] # they try the operator's own flags and steps
           deny:
             - {pkg: k8s.io/api, desc: "the etcd client works without Kubernetes"}
             - {pkg: k8s.io/apimachinery, desc: "the etcd client works without Kubernetes"}
@@ -191,7 +192,7 @@ linters:
         etcdauth:
           list-mode: strict
           files: ["**/internal/etcdauth/*.go", "!$test"]
-          allow: [$gostd, golang.org/x/sync/errgroup, github.com/cozystack/etcd-operator/internal/etcd,
+          allow: [$gostd, github.com/sourcegraph/conc/pool, github.com/cozystack/etcd-operator/internal/etcd,
             github.com/cozystack/etcd-operator/internal/plan/auth]
         etcd-client:
           list-mode: lax

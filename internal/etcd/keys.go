@@ -7,8 +7,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"sync"
 
+	"github.com/sourcegraph/conc"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
@@ -64,7 +64,7 @@ func (c *client) ReadKeys(ctx context.Context, q KeyQuery, visit func(KeyValue))
 // pin waits until the member has all acknowledged writes, and sets the revision of the next pages.
 func (c *client) pin(ctx context.Context, pager *paging.Pager, revision int64) error {
 	var status Status
-	var asking sync.WaitGroup
+	var asking conc.WaitGroup
 	asking.Go(func() { status, _ = c.Status(ctx) }) // some versions tell only root the size; the pages then stay small
 	latest, err := c.revisionAt(ctx, &etcdserverpb.RangeRequest{Key: []byte(cmp.Or(pager.Page.From, openEnd))})
 	asking.Wait()

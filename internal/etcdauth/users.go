@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
+	"github.com/sourcegraph/conc/pool"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
@@ -23,14 +23,14 @@ func (d Connection) readUsersAndRoles(ctx context.Context, client etcd.Client, a
 		return auth.Observed{}, fmt.Errorf("read the auth revision: %w", err)
 	}
 	a.Observed.Revision = status.Revision
-	a.Observed.Users, err = readEach(ctx, "user", client.Users, etcd.ErrUserNotFound, func(ctx context.Context, name string) (auth.User, error) {
+	readUser := func(ctx context.Context, name string) (auth.User, error) {
 		if !a.NeedsUser(name) {
 			return auth.User{Name: name}, nil
 		}
 		read, err := client.User(ctx, name)
 		return auth.User{Name: name, Roles: read.Roles}, err
-	})
-	if err != nil {
+	}
+	if a.Observed.Users, err = readEach(ctx, "user", client.Users, etcd.ErrUserNotFound, readUser); err != nil {
 		return auth.Observed{}, err
 	}
 	for _, user := range a.Observed.Users {
@@ -38,13 +38,14 @@ func (d Connection) readUsersAndRoles(ctx context.Context, client etcd.Client, a
 			return auth.Observed{}, err
 		}
 	}
-	a.Observed.Roles, err = readEach(ctx, "role", client.Roles, etcd.ErrRoleNotFound, func(ctx context.Context, name string) (auth.Role, error) {
+	readRole := func(ctx context.Context, name string) (auth.Role, error) {
 		if !a.NeedsRole(name) {
 			return auth.Role{Name: name}, nil
 		}
 		read, err := client.Role(ctx, name)
 		return toRole(name, read.Permissions), err
-	})
+	}
+	a.Observed.Roles, err = readEach(ctx, "role", client.Roles, etcd.ErrRoleNotFound, readRole)
 	return a.Observed, err
 }
 
@@ -57,10 +58,9 @@ func readEach[T any](
 		return nil, fmt.Errorf("list %ss: %w", kind, err)
 	}
 	found := make([]*T, len(names))
-	reads, ctx := errgroup.WithContext(ctx)
-	reads.SetLimit(readsInFlight)
+	reads := pool.New().WithMaxGoroutines(readsInFlight).WithContext(ctx).WithCancelOnError().WithFirstError()
 	for i, name := range names {
-		reads.Go(func() error {
+		reads.Go(func(ctx context.Context) error {
 			switch one, err := request(ctx, func(ctx context.Context) (T, error) { return read(ctx, name) }); {
 			case err == nil:
 				found[i] = &one

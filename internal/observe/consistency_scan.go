@@ -5,9 +5,9 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/sourcegraph/conc"
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -111,7 +111,7 @@ func readStablePage(ctx context.Context, voters []voter, page paging.Page) (map[
 func readPage(ctx context.Context, voters []voter, page paging.Page) (map[uint64]consistency.PageHash, uint64, error) {
 	hashes := make([]etcd.PageHash, len(voters))
 	errs := make([]error, len(voters))
-	var others sync.WaitGroup
+	var others conc.WaitGroup
 	for i, v := range voters {
 		others.Go(func() { hashes[i], errs[i] = v.hashPage(ctx, page) })
 		if i > 0 && hashes[0].Bytes <= paging.ResponseBytes {

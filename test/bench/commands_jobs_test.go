@@ -17,7 +17,8 @@ ctl() { etcdctl --command-timeout=10m --endpoints "$FORWARDED" "$@"; }
 direct() { etcdctl --command-timeout=10m --endpoints "$@"; }
 ready() { kubectl wait --for=condition="${2:-Ready}" --timeout=20m "etcdcluster/$1"; }
 drop() {
-  kubectl patch etcdcluster "$1" --type=merge -p 'spec: {deletionProtection: false, storage: {persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}}}'
+  kubectl patch etcdcluster "$1" --type=merge -p 'spec: {deletionProtection: false,
+    storage: {persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}}}'
   kubectl delete etcdcluster "$1"
 }
 `

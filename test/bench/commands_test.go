@@ -76,13 +76,15 @@ func newCommandBench(t *testing.T, keys int) *commandBench {
 		p.must(p.Create(t.Context(), p.cluster))
 		return p
 	}
-	c := &commandBench{snapshotBench: &snapshotBench{benchCluster: create("bench", 3)}, empty: create("empty", 1), keys: keys, dir: t.TempDir()}
+	c := &commandBench{keys: keys, dir: t.TempDir()}
+	c.snapshotBench, c.empty = &snapshotBench{benchCluster: create("bench", 3)}, create("empty", 1)
 	c.await("ready", func() bool { return c.ready() && c.empty.ready() })
 	c.prepareStore()
 	store, programs := c.bucket.Location("", false).S3, filepath.Join(c.Programs(), "etcd-v"+version)
 	c.variables = []string{
 		"PATH=" + strings.Join([]string{filepath.Join(c.Programs(), "..", "..", "bin"), programs, c.Programs(), os.Getenv("PATH")}, ":"),
-		"NAMESPACE=" + namespace, "VERSION=" + version, "BUCKET=" + store.Bucket, "PART=/registry/pods/team-1/", fmt.Sprint("REVISION=", c.fill()),
+		"NAMESPACE=" + namespace, "VERSION=" + version, "BUCKET=" + store.Bucket, "PART=/registry/pods/team-1/",
+		fmt.Sprint("REVISION=", c.fill()),
 		"STORE=--endpoint " + store.Endpoint + " --region " + store.Region + " --credentials s3",
 	}
 	if strings.HasPrefix(version, "3.7") {

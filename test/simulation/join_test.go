@@ -152,7 +152,8 @@ func TestJoinComparesTheDataOfOutsideMembers(t *testing.T) {
 	s, observed, err := w.operator.Cluster.Observer.ObserveLive(t.Context(), demo)
 	w.must(err)
 	defer s.Close()
-	if result := s.CompareData(t.Context(), observed, func(_, _ int64) {}); result.Agreement != consistency.Diverged || len(result.Compared) != 6 {
+	result := s.CompareData(t.Context(), observed, func(_, _ int64) {})
+	if result.Agreement != consistency.Diverged || len(result.Compared) != 6 {
 		t.Errorf("%+v", result)
 	}
 }

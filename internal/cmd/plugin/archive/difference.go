@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
@@ -51,15 +50,16 @@ func (d *difference) pending() []etcd.Edit {
 }
 
 // compare merges two sorted sequences: the archived keys, and the current keys streamed from etcd. It retains no current values.
-func (r rules) compare(ctx context.Context, from etcd.KeyEditor, archived []archive.KeyValue, progress *ui.Progress) (d *difference, err error) {
+func (r rules) compare(
+	ctx context.Context, from etcd.KeyEditor, archived []archive.KeyValue, progress func(keys, total int64),
+) (d *difference, err error) {
 	d = &difference{}
 	if slices.ContainsFunc(archived, func(kv archive.KeyValue) bool { return kv.Lease != 0 }) {
 		if d.liveLeases, err = from.ActiveLeases(ctx); err != nil {
 			return nil, fmt.Errorf("list the leases: %w", err)
 		}
 	}
-	defer progress.End()
-	query := etcd.KeyQuery{Prefix: r.keys.prefix, Progress: progress.Count("Reading keys")}
+	query := etcd.KeyQuery{Prefix: r.keys.prefix, Progress: progress}
 	d.revision, err = from.ReadKeys(ctx, query, func(current etcd.KeyValue) {
 		for ; len(archived) > 0 && bytes.Compare(archived[0].Key, current.Key) < 0; archived = archived[1:] {
 			r.add(d, putOf(archived[0]), etcd.KeyValue{})

@@ -34,7 +34,7 @@ func (r *keyRestore) writeEdits(ctx context.Context, editor etcd.KeyEditor, d *d
 	progress := ui.NewProgress(r.ErrOut)
 	defer progress.End()
 	edits := d.pending()
-	count := progress.Count("Changing keys")
+	count := progress.Count("Changing keys", r.Clock.Now)
 	w := etcd.KeyWriter{Editor: editor, MissingLeases: map[int64]int64{}, Report: func(e etcd.Edit, refusal error) {
 		result.add(e, refusal)
 		count(int64(result.written), int64(len(edits)))

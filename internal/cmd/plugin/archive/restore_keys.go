@@ -74,7 +74,9 @@ func (r *keyRestore) previewAndWrite(ctx context.Context, a archive.Archive, mem
 	if err != nil {
 		return err
 	}
-	d, err := r.compare(ctx, editor, r.archived.keys, ui.NewProgress(r.ErrOut))
+	progress := ui.NewProgress(r.ErrOut)
+	d, err := r.compare(ctx, editor, r.archived.keys, progress.Count("Reading keys", r.Clock.Now))
+	progress.End()
 	if err != nil {
 		return fmt.Errorf("compare with the keys of %s: %w", r.name, err)
 	}

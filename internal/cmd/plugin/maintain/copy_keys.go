@@ -101,7 +101,7 @@ func (k *keyCopy) run(ctx context.Context, from, to etcd.KeyEditor) error {
 func (k *keyCopy) read(ctx context.Context, from etcd.KeyReader, activity string, visit func(etcd.KeyValue)) error {
 	progress := ui.NewProgress(k.ErrOut)
 	defer progress.End()
-	_, err := from.ReadKeys(ctx, etcd.KeyQuery{Prefix: k.prefix, Progress: progress.Count(activity)}, visit)
+	_, err := from.ReadKeys(ctx, etcd.KeyQuery{Prefix: k.prefix, Progress: progress.Count(activity, k.Clock.Now)}, visit)
 	return err
 }
 

@@ -32,7 +32,7 @@ func scanKeys(ctx context.Context, s *cli.Session, from *observe.Member, prefix 
 	}
 	progress := ui.NewProgress(s.ErrOut)
 	defer progress.End()
-	query := etcd.KeyQuery{Prefix: prefix, OutlastsCompaction: true, Progress: progress.Count("Reading keys")}
+	query := etcd.KeyQuery{Prefix: prefix, OutlastsCompaction: true, Progress: progress.Count("Reading keys", s.Clock.Now)}
 	_, err := reader.ReadKeys(ctx, query, func(kv etcd.KeyValue) {
 		k.total.Keys++
 		k.total.Bytes += int64(len(kv.Key) + len(kv.Value))

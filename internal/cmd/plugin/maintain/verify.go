@@ -42,7 +42,7 @@ Exit codes:
 
 func compareData(ctx context.Context, s *cli.Session, o *remote.Observation) error {
 	progress := ui.NewProgress(s.ErrOut)
-	outcome := o.State.CompareData(ctx, o.PlannerInput, progress.Count("Comparing keys"))
+	outcome := o.State.CompareData(ctx, o.PlannerInput, progress.Count("Comparing keys", s.Clock.Now))
 	progress.End()
 	if _, err := fmt.Fprintln(s.Out, describeComparison(o, outcome)); err != nil {
 		return err

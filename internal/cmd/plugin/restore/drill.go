@@ -197,7 +197,7 @@ func (r *recoverOptions) digestKeys(ctx context.Context) (digest etcd.KeyDigest,
 	}
 	progress := ui.NewProgress(r.ErrOut)
 	defer progress.End()
-	digest, _, err = etcd.DigestKeys(ctx, reader, etcd.KeyQuery{Progress: progress.Count("Reading keys")})
+	digest, _, err = etcd.DigestKeys(ctx, reader, etcd.KeyQuery{Progress: progress.Count("Reading keys", r.Clock.Now)})
 	return digest, err
 }
 

@@ -17,13 +17,12 @@ type Progress struct {
 	width int  // of the terminal, 0 without one
 	Keep  bool // print every update on a line of its own
 	last  string
-	next  time.Time // of the next output of Count
 }
 
 // NewProgress returns a Progress that writes to out.
 func NewProgress(out io.Writer) *Progress {
 	width, _, _ := TerminalSize(out)
-	return &Progress{to: out, width: width, next: time.Now().Add(countDelay)}
+	return &Progress{to: out, width: width}
 }
 
 // Update shows the current activity. The figures change all the time, so they appear only on a terminal.
@@ -48,15 +47,16 @@ const (
 )
 
 // Count returns a function that shows how far a long activity is. whole is 0 if it is unknown.
-func (l *Progress) Count(activity string) func(done, whole int64) {
+func (l *Progress) Count(activity string, clock func() time.Time) func(done, whole int64) {
+	next := clock().Add(countDelay)
 	return func(done, whole int64) {
-		now := time.Now()
-		if now.Before(l.next) {
+		now := clock()
+		if now.Before(next) {
 			return
 		}
-		l.next = now.Add(countPeriod)
+		next = now.Add(countPeriod)
 		if l.width > 0 {
-			l.next = now.Add(countRefresh)
+			next = now.Add(countRefresh)
 		}
 		text := activity + ": " + Number(done)
 		if whole > 0 {

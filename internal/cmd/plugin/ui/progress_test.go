@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -16,5 +17,19 @@ func TestProgressBar(t *testing.T) {
 		if got != want {
 			t.Errorf("shows %q, want %q", got, want)
 		}
+	}
+}
+
+func TestOnlyALongCountIsPrintedAndRarely(t *testing.T) {
+	var out strings.Builder
+	now := time.Now()
+	count := NewProgress(&out).Count("Reading keys", func() time.Time { return now })
+	for second := range int64(15) {
+		count(second*1000, 20_000)
+		now = now.Add(time.Second)
+	}
+	if want := "Reading keys: " + Number(2000) + " of " + Number(20_000) + "\n"; !strings.HasPrefix(out.String(), want) ||
+		strings.Count(out.String(), "\n") != 2 {
+		t.Errorf("got %q", out.String())
 	}
 }
