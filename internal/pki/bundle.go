@@ -30,6 +30,9 @@ func ParseBundle(text []byte) (Bundle, error) {
 // The warning names other parts that are skipped.
 func ReadBundle(text []byte) (cas Bundle, warning string, err error) {
 	f := readFile(text)
+	if len(f.blocks) > maxCertificates {
+		return Bundle{}, "", errManyCertificates
+	}
 	return f.bundle(f.isStray)
 }
 
@@ -39,10 +42,15 @@ func ParseRoots(text []byte) (cas Bundle, warning string, err error) {
 	return readFile(text).bundle(func(block) bool { return true })
 }
 
-func (f *file) bundle(maySkip func(block) bool) (Bundle, string, error) {
-	if len(f.blocks) > maxCertificates {
-		return Bundle{}, "", errManyCertificates
+// CheckCount refuses a file with too many blocks. ParseRoots does not, so that no backup fails for the size of a store's bundle.
+func CheckCount(text []byte) error {
+	if len(readFile(text).blocks) > maxCertificates {
+		return errManyCertificates
 	}
+	return nil
+}
+
+func (f *file) bundle(maySkip func(block) bool) (Bundle, string, error) {
 	var all []*x509.Certificate
 	for _, b := range f.blocks {
 		switch c, err := b.certificate(); {

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -83,7 +84,7 @@ func (a *etcdAccess) readCA(config *tls.Config) error {
 		return err
 	}
 	cas, warning, err := pki.ParseRoots(text)
-	if err != nil {
+	if err := cmp.Or(pki.CheckCount(text), err); err != nil {
 		return fmt.Errorf("%s %w", a.ca, err)
 	}
 	if warning != "" {
