@@ -116,13 +116,7 @@ func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.C
 	return client, nil
 }
 
-// IsUnchanged reports whether etcd still has what was observed. That takes one entry in the Raft log.
-func IsUnchanged(ctx context.Context, client etcd.AuthClient, observed auth.Observed) bool {
-	status, err := request(ctx, client.AuthStatus)
-	return err == nil && status == etcd.AuthStatus{Enabled: observed.Enabled, Revision: observed.Revision}
-}
-
-// Recheck is IsUnchanged without a client.
+// Recheck reports whether etcd still has what was observed. That takes one entry in the Raft log.
 func (d Connection) Recheck(ctx context.Context, observed auth.Observed) bool {
 	target := d.Target
 	if observed.Password != "" {
@@ -133,7 +127,8 @@ func (d Connection) Recheck(ctx context.Context, observed auth.Observed) bool {
 		return false
 	}
 	defer client.Close()
-	return IsUnchanged(ctx, client, observed)
+	status, err := request(ctx, client.AuthStatus)
+	return err == nil && status == etcd.AuthStatus{Enabled: observed.Enabled, Revision: observed.Revision}
 }
 
 func (d Connection) targetOf(user string, password etcd.Secret) etcd.Target {

@@ -12,8 +12,8 @@ import (
 // ErrNotForEtcd means that a step changes only the operator's record of users and roles, and nothing in etcd.
 var ErrNotForEtcd = errors.New("step is not for etcd")
 
-// TakeStep carries out a step that is one write to etcd. It succeeds if a role to add already exists, or if something to delete or revoke
-// is already gone. Adding a user that exists is an error, because its password is unknown.
+// TakeStep carries out a step that is one write to etcd. It succeeds if something to delete or revoke is already gone. Adding a
+// user or a role that exists is an error, because it may be somebody else's.
 func (d Connection) TakeStep(ctx context.Context, client etcd.AuthClient, step auth.Step) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -40,7 +40,7 @@ func (d Connection) TakeStep(ctx context.Context, client etcd.AuthClient, step a
 func takeRoleStep(ctx context.Context, client etcd.AuthClient, step auth.Step) error {
 	switch s := step.(type) {
 	case auth.AddRole:
-		return ignoreDone(etcd.ErrRoleExists, client.AddRole(ctx, s.Role))
+		return client.AddRole(ctx, s.Role)
 	case auth.DeleteRole:
 		return ignoreDone(etcd.ErrRoleNotFound, client.DeleteRole(ctx, s.Role))
 	case auth.GrantPermission:

@@ -1,5 +1,5 @@
-// Package authentication reconciles etcd's authentication, users and roles with spec.auth, one step at a time. It
-// decides with auth.Next, and reads and changes etcd with package etcdauth.
+// Package authentication reconciles etcd's authentication, users and roles with spec.auth. It decides with package auth, and reads and
+// changes etcd with package etcdauth.
 //
 // The operator records each change before it makes it. Root's passwords, including one that is being set,
 // are in the Secret <cluster>-operator-root, which all controllers use to authenticate to etcd. The users and roles that the operator

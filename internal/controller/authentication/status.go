@@ -102,7 +102,7 @@ func (s *authState) observedEtcd() bool {
 func (r *Reconciler) recordEvents(c *v1alpha2.EtcdCluster, d auth.Decision, acted bool) {
 	was := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAuthReady)
 	switch {
-	case acted && !changesOnlyRecord(d.Step):
+	case acted && !auth.ChangesOnlyRecord(d.Step):
 		r.Recorder.Eventf(c, nil, corev1.EventTypeNormal, d.Reason, "Authenticate", "%s", d.Message)
 	case acted, d.Reason == "", was != nil && was.Reason == d.Reason:
 	case d.Status == progress.Ready:

@@ -9,73 +9,52 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/etcdauth"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
 )
 
-// maxSteps limits the steps that follow one observation, so that a reconcile soon sees changes of the spec and frees its worker.
-const maxSteps = 256
-
-// takeSteps takes the step of first, and the routine steps after it. Reading all users and roles before each would take quadratic work.
-// Only a new observation ends with AuthReady.
+// takeSteps takes the step of first, and the rest of its batch. Only a new observation ends with AuthReady.
 func (r *Reconciler) takeSteps(ctx context.Context, s *authState, client etcd.Client, first auth.Decision) (time.Duration, error) {
+	batch := auth.NewBatch(s.auth)
 	d := first
-	isRecordPending := false
-	for taken := 1; ; taken++ {
-		isRoutine := s.auth.IsRoutine(d.Step)
-		isForEtcd := !changesOnlyRecord(d.Step)
-		if isForEtcd && isRecordPending { // the record says what the operator is about to do
+	for {
+		if batch.Add(d.Step) {
 			if err := r.updateStatus(ctx, s, first, false); err != nil {
 				return 0, err
 			}
 		}
-		isRecordPending = !isForEtcd && (isRecordPending || !isAfterTheFact(d.Step))
 		if err := r.takeStep(ctx, s, client, d); err != nil {
-			if taken > 1 { // etcd may have acknowledged a password
-				err = errors.Join(err, r.updateStatus(ctx, s, d, false))
+			if d == first {
+				return 0, err
 			}
-			return 0, err
+			s.auth.Record = batch.End(s.auth, uncertainStep(d.Step, err))
+			return 0, errors.Join(err, r.updateStatus(ctx, s, d, false))
 		}
-		if !isRoutine || taken == maxSteps {
-			break
-		}
-		next, ok := s.nextRoutineStep(ctx, client, d.Step)
+		next, ok := s.nextInBatch(ctx, batch, d.Step)
 		if !ok {
 			break
 		}
 		r.recordEvents(s.cluster, d, true)
 		d = next
 	}
+	s.auth.Record = batch.End(s.auth, auth.Nothing{})
 	return r.finishReconcile(ctx, s, d, true)
 }
 
-func changesOnlyRecord(step auth.Step) bool {
-	_, is := (auth.Record{}).With(step)
-	return is
-}
-
-// isAfterTheFact reports whether a step only records what etcd shows. Losing it does no harm: the next observation leads to it again.
-func isAfterTheFact(step auth.Step) bool {
-	switch step.(type) {
-	case auth.ForgetUser, auth.ForgetRole, auth.RecordPassword:
-		return true
-	default:
-		return false
+// uncertainStep returns a step that has failed with err, unless somebody else was first to create its user or role.
+func uncertainStep(step auth.Step, err error) auth.Step {
+	if errors.Is(err, etcd.ErrUserExists) || errors.Is(err, etcd.ErrRoleExists) {
+		return auth.Nothing{}
 	}
+	return step
 }
 
-// nextRoutineStep adds a step to the observation, and returns the one after it. It returns false if that needs a new observation.
-func (s *authState) nextRoutineStep(ctx context.Context, client etcd.Client, taken auth.Step) (auth.Decision, bool) {
+// nextInBatch adds a step to the observation, and returns the one after it. It returns false if that needs a new observation.
+func (s *authState) nextInBatch(ctx context.Context, batch *auth.Batch, taken auth.Step) (auth.Decision, bool) {
 	s.auth.Observed = s.auth.Observed.After(taken)
 	if recorded, ok := taken.(auth.RecordUser); ok && s.connection.TryNextPassword(ctx, &s.auth, recorded.User) != nil {
 		return auth.Decision{}, false
 	}
-	d := auth.Next(s.auth)
-	if !s.auth.IsRoutine(d.Step) {
-		return d, false
-	}
-	// The record must not claim a user or a role that somebody else has created since the observation.
-	return d, !changesOnlyRecord(d.Step) || etcdauth.IsUnchanged(ctx, client, s.auth.Observed)
+	return batch.Next(s.auth)
 }
 
 // takeStep changes etcd or the record. A password that etcd has acknowledged is recorded too, because etcd never returns passwords.

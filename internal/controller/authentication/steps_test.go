@@ -1,6 +1,7 @@
 package authentication
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -64,23 +65,52 @@ func TestUsersAndRolesTakeLinearWork(t *testing.T) {
 	}
 }
 
-func TestAUserThatOthersCreateBetweenTwoStepsIsNotClaimed(t *testing.T) {
-	w := settledWorld(t)
-	w.declareMany(3)
+// onceRecorded calls do right after the status first has a record for which is returns true.
+func (w *world) onceRecorded(is func(*v1alpha2.AuthStatus) bool, do func(context.Context, etcd.Client) error) {
+	done := false
 	w.Client = kubetest.Intercept(w.store, func(_ kubetest.Request, send func() error) error {
 		err := send()
-		if len(w.cluster().Status.Auth.Roles) > 1 { // the operator is about to create the roles; only the first call succeeds
-			_ = w.dialAs("root", "first-secret").AddUser(t.Context(), "u2", etcd.NewSecret("their-secret"))
+		if !done && is(w.cluster().Status.Auth) {
+			done = true
+			kubetest.Must(w.t, do(w.t.Context(), w.dialAs("root", "first-secret")))
 		}
 		return err
 	})
-	for range 10 {
-		_, err := w.pass()
-		kubetest.Must(t, err)
+}
+
+func TestWhatOthersCreateDuringABatchIsNotTakenOver(t *testing.T) {
+	hasRole := func(s *v1alpha2.AuthStatus) bool { return slices.Contains(s.Roles, "r1") }
+	hasUser := func(s *v1alpha2.AuthStatus) bool {
+		return slices.ContainsFunc(s.Users, func(u v1alpha2.AuthUserRecord) bool { return u.Name == "u2" })
 	}
-	w.expectReady(v1alpha2.ReasonAuthConflict, "user u2")
-	w.expectLogin("u2", "their-secret", nil)
-	if slices.ContainsFunc(w.cluster().Status.Auth.Users, func(u v1alpha2.AuthUserRecord) bool { return u.Name == "u2" }) {
-		t.Error("the record has u2")
+	addUser := func(ctx context.Context, c etcd.Client) error {
+		return c.AddUser(ctx, "u2", etcd.NewSecret("their-secret"))
+	}
+	addRole := func(ctx context.Context, c etcd.Client) error { return c.AddRole(ctx, "r1") }
+	for name, tc := range map[string]struct {
+		when, isRecorded func(*v1alpha2.AuthStatus) bool
+		create           func(context.Context, etcd.Client) error
+		conflict         string
+	}{
+		"a user before it is recorded": {hasRole, hasUser, addUser, "user u2"},
+		"a user after it is recorded":  {hasUser, hasUser, addUser, "user u2"},
+		"a role after it is recorded":  {hasRole, hasRole, addRole, "role r1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := settledWorld(t)
+			w.declareMany(4)
+			w.onceRecorded(tc.when, tc.create)
+			for range 10 {
+				_, _ = w.pass() // the batch ends with etcd's refusal
+			}
+			w.expectReady(v1alpha2.ReasonAuthConflict, "(1): "+tc.conflict)
+			w.expectLogin("u3", "a-secret", nil)
+			if tc.conflict == "user u2" {
+				w.expectLogin("u2", "their-secret", nil)
+			}
+			if tc.isRecorded(w.cluster().Status.Auth) {
+				t.Errorf("the record has %s", tc.conflict)
+			}
+		})
 	}
 }

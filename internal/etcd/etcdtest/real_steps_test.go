@@ -8,12 +8,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
 )
 
-func TestRealAuthRevisionRisesByOneWithEachRoutineStep(t *testing.T) {
+func TestRealAuthRevisionRisesWithEachChange(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		root, ctx := newSigningCluster(t, version).root, within(t, timeout)
-		status, err := root.AuthStatus(ctx)
-		must(t, err)
-		observed := auth.Observed{Enabled: true, Revision: status.Revision}
 		read, write := auth.Permission{Key: "k", Access: auth.AccessRead}, auth.Permission{Key: "k", Access: auth.AccessWrite}
 		for _, step := range []auth.Step{
 			auth.AddRole{Role: "r"}, auth.GrantPermission{Role: "r", Permission: read}, auth.GrantPermission{Role: "r", Permission: write},
@@ -21,6 +18,8 @@ func TestRealAuthRevisionRisesByOneWithEachRoutineStep(t *testing.T) {
 			auth.GrantRole{User: "u", Role: "r"}, auth.RevokePermission{Role: "r", Permission: write}, auth.DeleteRole{Role: "r"},
 			auth.DeleteUser{User: "u"},
 		} {
+			before, err := root.AuthStatus(ctx)
+			must(t, err)
 			switch step.(type) {
 			case auth.AddUser: // a Connection sends no password without TLS
 				must(t, root.AddUser(ctx, "u", etcd.NewSecret("first")))
@@ -29,11 +28,10 @@ func TestRealAuthRevisionRisesByOneWithEachRoutineStep(t *testing.T) {
 			default:
 				must(t, etcdauth.Connection{}.TakeStep(ctx, root, step))
 			}
-			if etcdauth.IsUnchanged(ctx, root, observed) {
+			after, err := root.AuthStatus(ctx)
+			must(t, err)
+			if after.Revision <= before.Revision {
 				t.Errorf("%#v goes unnoticed", step)
-			}
-			if observed = observed.After(step); !etcdauth.IsUnchanged(ctx, root, observed) {
-				t.Fatalf("after %#v, etcd is not at revision %d", step, observed.Revision)
 			}
 		}
 	})

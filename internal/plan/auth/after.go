@@ -2,53 +2,8 @@ package auth
 
 import "slices"
 
-// IsRoutine reports whether a step concerns only one user or role, and its effect can be predicted. Routine steps may follow each other
-// without a new observation, as long as nobody else changes etcd's auth revision.
-func (a State) IsRoutine(step Step) bool {
-	switch s := step.(type) {
-	case RecordRole, ForgetRole, AddRole, DeleteRole, RevokePermission, Hold:
-		return true
-	case GrantPermission:
-		role, _ := a.Observed.role(s.Role)
-		return !slices.ContainsFunc(role.Permissions, s.Permission.sameKeys) || !s.Permission.mustBeRevokedFirst(role.Permissions)
-	case Release:
-		return !isPassword(s.Item) // that password has not been tried
-	default:
-		user := UserOf(step)
-		return user != "" && user != rootName
-	}
-}
-
-// UserOf returns the user that a step concerns, or "".
-func UserOf(step Step) string {
-	switch s := step.(type) {
-	case RecordUser:
-		return s.User
-	case ForgetUser:
-		return s.User
-	case RecordPassword:
-		return s.User
-	case AddUser:
-		return s.User
-	case SetPassword:
-		return s.User
-	case DeleteUser:
-		return s.User
-	case GrantRole:
-		return s.User
-	case RevokeRole:
-		return s.User
-	default:
-		return ""
-	}
-}
-
-// After returns what etcd has after a routine step.
+// After returns what etcd has after a step that concerns one user or role.
 func (s Observed) After(step Step) Observed {
-	if _, changesOnlyRecord := (Record{}).With(step); changesOnlyRecord {
-		return s
-	}
-	s.Revision++
 	s.Users = slices.Clone(s.Users)
 	s.Roles = slices.Clone(s.Roles)
 	switch step := step.(type) {

@@ -140,8 +140,7 @@ func Next(a State) Decision {
 	for _, r := range authRules {
 		if d, ok := r.decide(a); ok {
 			if a.PlainClients && sendsPassword(d.Step) {
-				d, _ = waitFor(progress.Waiting, reasons.AwaitingTLS,
-					"waiting for all members to serve clients over TLS: no password is sent in plain text")
+				d, _ = awaitTLS()
 			}
 			d.Rule = r.name
 			d.Message = cmp.Or(a.certificateMessage(d.Step), d.Message)
@@ -199,6 +198,11 @@ func takeStep(s Step, reason, format string, args ...any) (Decision, bool) {
 
 func waitFor(o progress.Status, reason, message string) (Decision, bool) {
 	return Decision{Step: Nothing{}, Status: o, Reason: reason, Message: message, RequeueAfter: progress.RepairDelay}, true
+}
+
+func awaitTLS() (Decision, bool) {
+	return waitFor(progress.Waiting, reasons.AwaitingTLS,
+		"waiting for all members to serve clients over TLS: no password is sent in plain text")
 }
 
 const plainTextMessage = "authentication is on, but members serve clients without TLS, and the operator sends no password in plain text: "

@@ -37,6 +37,12 @@ func (r Record) With(s Step) (Record, bool) {
 	return next, true
 }
 
+// ChangesOnlyRecord reports whether a step leaves etcd unchanged.
+func ChangesOnlyRecord(s Step) bool {
+	_, is := Record{}.With(s)
+	return is
+}
+
 func (r Record) withUser(s Step) (Record, bool) {
 	switch s := s.(type) {
 	case Hold:

@@ -178,6 +178,8 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 		return takeStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the operator manages user %s", want.Name)
 	case want.Password == "" || (exists && recordedPassword == want.Password) || have.NoPassword:
 		return Decision{}, false
+	case !ours && a.PlainClients: // a name is recorded only when its user can be created
+		return awaitTLS()
 	case !ours:
 		return takeStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the operator manages user %s", want.Name)
 	case recordedPassword != "": // RecordUser marks the password as unknown
