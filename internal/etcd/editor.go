@@ -71,14 +71,15 @@ func (c *client) EditKeys(ctx context.Context, edits []Edit) error {
 		}
 	}
 	var refused error
-	err := c.change(ctx, func(ctx context.Context, _ *services) error {
+	commit := func(ctx context.Context, _ *services) error {
 		response, err := etcdserverpb.NewKVClient(c.conn).Txn(ctx, request)
 		refused = editRefusal(err)
 		if err == nil && !response.Succeeded {
 			refused = changedAmong(edits, response.Responses)
 		}
 		return err
-	})
+	}
+	err := outlastAuthChanges(ctx, func() error { return c.change(ctx, commit) })
 	return cmp.Or(refused, err)
 }
 

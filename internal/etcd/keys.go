@@ -44,13 +44,14 @@ func (c *client) ReadKeys(ctx context.Context, q KeyQuery, visit func(KeyValue))
 	err := c.pin(ctx, pager, q.Revision)
 	var read, total int64
 	for err == nil && !pager.Done {
-		var r paging.Result
-		r, err = c.readPage(ctx, pager.Page, func(kv *mvccpb.KeyValue) {
-			visit(KeyValue{kv.Key, kv.Value, kv.ModRevision, kv.Version, kv.Lease})
+		err = outlastAuthChanges(ctx, func() error {
+			r, err := c.readPage(ctx, pager.Page, func(kv *mvccpb.KeyValue) {
+				visit(KeyValue{kv.Key, kv.Value, kv.ModRevision, kv.Version, kv.Lease})
+			})
+			read += r.Keys
+			total = max(total, read+r.Left)
+			return c.turnPage(ctx, pager, q, r, err)
 		})
-		read += r.Keys
-		total = max(total, read+r.Left)
-		err = c.turnPage(ctx, pager, q, r, err)
 		if q.Progress != nil {
 			q.Progress(read, total)
 		}
@@ -92,8 +93,6 @@ func (c *client) turnPage(ctx context.Context, pager *paging.Pager, q KeyQuery, 
 		return nil
 	case errors.Is(err, ErrCompacted) && q.OutlastsCompaction:
 		return c.pin(ctx, pager, 0)
-	case errors.Is(err, ErrAuthChanged) && r.Keys > 0: // etcd checks that only after a stream
-		return nil
 	}
 	return err
 }

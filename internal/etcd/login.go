@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -72,6 +73,23 @@ func (s *session) intercept(
 	s.storeToken(token)
 	state.authenticated = true
 	return send(withToken(ctx, token))
+}
+
+// outlastAuthChanges repeats a call while users or roles change. etcd fails each read or write of keys that overlaps such a change: a write
+// before it is applied, and a stream after it has delivered its keys.
+func outlastAuthChanges(ctx context.Context, call func() error) error {
+	const pause = 20 * time.Millisecond
+	for {
+		err := call()
+		if !errors.Is(err, ErrAuthChanged) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(pause):
+		}
+	}
 }
 
 // LogIn implements AuthClient.

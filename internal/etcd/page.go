@@ -26,7 +26,7 @@ type PageHash struct {
 // HashPage implements Reader.
 func (c *client) HashPage(ctx context.Context, p paging.Page) (hash PageHash, err error) {
 	var head []byte
-	hash.Result, err = c.readPage(ctx, p, func(kv *mvccpb.KeyValue) {
+	add := func(kv *mvccpb.KeyValue) {
 		head = head[:0]
 		for _, n := range []int64{int64(len(kv.Key)), int64(len(kv.Value)), kv.CreateRevision, kv.ModRevision, kv.Version, kv.Lease} {
 			head = binary.AppendVarint(head, n)
@@ -34,6 +34,11 @@ func (c *client) HashPage(ctx context.Context, p paging.Page) (hash PageHash, er
 		for _, part := range [][]byte{head, kv.Key, kv.Value} {
 			hash.Hash = crc32.Update(hash.Hash, crc32.IEEETable, part)
 		}
+	}
+	err = outlastAuthChanges(ctx, func() (err error) {
+		hash.Hash = 0
+		hash.Result, err = c.readPage(ctx, p, add)
+		return err
 	})
 	return hash, err
 }
@@ -130,10 +135,11 @@ func (c *client) streamRange(ctx context.Context, request *etcdserverpb.RangeReq
 // revisionAt counts the key of a request, and returns the member's revision. Reading that key needs no other permission than reading on.
 func (c *client) revisionAt(ctx context.Context, request *etcdserverpb.RangeRequest) (revision int64, err error) {
 	request.CountOnly = true
-	err = c.read(ctx, func(ctx context.Context, _ *services) error {
-		response, err := etcdserverpb.NewKVClient(c.conn).Range(ctx, request)
-		revision = response.GetHeader().GetRevision()
-		return err
+	err = outlastAuthChanges(ctx, func() error {
+		return c.plainRange(ctx, request, func(response *etcdserverpb.RangeResponse) error {
+			revision = response.GetHeader().GetRevision()
+			return nil
+		})
 	})
 	return revision, err
 }

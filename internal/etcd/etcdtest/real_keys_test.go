@@ -189,3 +189,36 @@ func TestRealReadsAndWritesOutlastChangesOfUsers(t *testing.T) {
 		}
 	})
 }
+
+func TestRealReadsAndWritesOutlastABurstOfNewRoles(t *testing.T) {
+	onEachVersion(t, func(t *testing.T, version string) {
+		const count, roles = 1500, 1000
+		c := newSigningCluster(t, version)
+		editor, _ := etcd.KeyEditorOf(c.root)
+		m, admin := keyedMember{c, editor}, c.dial("a")
+		m.write("a/", count, 20_000)
+		page := paging.Page{Limit: 100, Stream: true}
+		want, err := c.root.HashPage(t.Context(), page)
+		must(t, err)
+		burst := make(chan error, 1)
+		go func() {
+			var err error
+			for i := 0; i < roles && err == nil; i++ {
+				err = admin.AddRole(t.Context(), fmt.Sprint("role", i))
+			}
+			burst <- err
+		}()
+		for round := 0; len(burst) == 0; round++ {
+			if refusals := m.write(fmt.Sprint("b", round, "/"), 500, 10); refusals[nil] != 500 {
+				t.Fatalf("got the refusals %v", refusals)
+			}
+			if keys, err := m.read(etcd.KeyQuery{Prefix: "a/"}); err != nil || len(keys) != count {
+				t.Fatalf("read %d keys: %v", len(keys), err)
+			}
+			if got, err := c.root.HashPage(t.Context(), page); err != nil || got != want {
+				t.Fatalf("got the hash %+v, want %+v: %v", got, want, err)
+			}
+		}
+		must(t, <-burst)
+	})
+}
