@@ -40,7 +40,7 @@ type KeyReader interface {
 
 // ReadKeys implements KeyReader.
 func (c *client) ReadKeys(ctx context.Context, q KeyQuery, visit func(KeyValue)) (int64, error) {
-	pager := paging.New(q.Prefix, c.session.target.MaxRequestBytes)
+	pager := paging.New(q.Prefix, c.session.target.Limits)
 	err := c.pin(ctx, pager, q.Revision)
 	var read, total int64
 	for err == nil && !pager.Done {
@@ -55,6 +55,9 @@ func (c *client) ReadKeys(ctx context.Context, q KeyQuery, visit func(KeyValue))
 		if q.Progress != nil {
 			q.Progress(read, total)
 		}
+	}
+	if err != nil && errors.Is(ctx.Err(), context.Canceled) {
+		return 0, context.Cause(ctx)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("read keys: %w", err)

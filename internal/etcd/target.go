@@ -4,6 +4,8 @@ import (
 	"crypto/tls"
 	"fmt"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/paging"
 )
 
 // Target is a member to connect to, with the credentials to use. Printing it shows neither the password nor a key.
@@ -21,8 +23,8 @@ type Target struct {
 	Group string
 	// MinPingInterval is the shortest interval at which the member allows pings. Zero means etcd's default, 5 s.
 	MinPingInterval time.Duration
-	// MaxRequestBytes is the size of the largest value that the member accepts. Zero means etcd's default.
-	MaxRequestBytes int64
+	// Limits decide how many keys are read at once.
+	Limits paging.Limits
 }
 
 // Pod names the Pod of a member.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/paging"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const pageTimeout = 10 * time.Second
@@ -34,7 +36,7 @@ func (s *State) BeginScan(observed plan.Cluster) *Scan {
 	for _, v := range voters {
 		ids = append(ids, v.id)
 	}
-	pages := consistency.NewScan(ids, largestValue(s.Cluster.Spec.Options))
+	pages := consistency.NewScan(ids, limitsOf(s.Cluster.Spec.Options, s.Members...))
 	for _, v := range voters {
 		if v.client == nil {
 			pages.Drop(v.id, v.problem)
@@ -142,7 +144,13 @@ func (v voter) hashPage(ctx context.Context, page paging.Page) (etcd.PageHash, e
 	return v.client.HashPage(ctx, page)
 }
 
-// largestValue returns the size of the largest value that etcd accepts with these options, or 0 for its default.
-func largestValue(options *v1alpha2.EtcdOptions) int64 {
-	return ptr.Deref(ptr.Deref(options, v1alpha2.EtcdOptions{}).MaxRequestBytes, 0)
+// limitsOf returns limits for a page of keys that suit all these members.
+func limitsOf(options *v1alpha2.EtcdOptions, members ...*Member) paging.Limits {
+	limits := paging.Limits{LargestValue: ptr.Deref(ptr.Deref(options, v1alpha2.EtcdOptions{}).MaxRequestBytes, 0), Memory: math.MaxInt64}
+	for _, m := range members {
+		if m.Pod != nil {
+			limits.Memory = min(limits.Memory, resource.MemoryLimit(m.Pod))
+		}
+	}
+	return limits
 }

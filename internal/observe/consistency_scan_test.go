@@ -24,7 +24,7 @@ func (hugeValues) HashPage(_ context.Context, page paging.Page) (etcd.PageHash, 
 // Such values remain after maxRequestBytes was lowered, or come with a snapshot.
 func TestValuesAboveTheLimitOfRequestsLeaveNoVoterOut(t *testing.T) {
 	voters := []voter{{id: 1, client: hugeValues{}}, {id: 2, client: hugeValues{}}, {id: 3, client: hugeValues{}}}
-	scan := &Scan{pages: consistency.NewScan([]uint64{1, 2, 3}, 0)}
+	scan := &Scan{pages: consistency.NewScan([]uint64{1, 2, 3}, paging.Limits{})}
 	scan.pages.Page.Limit = 64 // after small values
 	for i := 0; i < 20 && !scan.pages.Done; i++ {
 		scan.advance(t.Context(), voters)

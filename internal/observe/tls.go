@@ -130,7 +130,7 @@ func requiresClientCertificates(m *Member) bool {
 func (o *Observer) memberTarget(s *State, m *Member) (etcd.Target, error) {
 	object := asRunning(m)
 	t := etcd.Target{Endpoint: o.ClientURL(object), Pod: PodOf(object), MinPingInterval: resource.MinPingInterval(object.Spec.Options)}
-	t.MaxRequestBytes = largestValue(object.Spec.Options)
+	t.Limits = limitsOf(object.Spec.Options, m)
 	if !servesTLS(object) {
 		return t, nil
 	}

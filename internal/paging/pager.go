@@ -16,8 +16,11 @@ const (
 	// usualBytes is the size of a page if its values are like those of the last one. A stream divides its page into chunks.
 	usualBytes       = 2 << 20
 	usualStreamBytes = 8 << 20
-	// worstBytes is the most that a member may have to load at once, whatever the values are. It needs as much again to encode them.
-	worstBytes = 96 << 20
+	// worstBytes is the most that a member may have to load at once, whatever the values are. It needs as much again to encode them, and
+	// Go's heap may grow to twice that. So a member with a memory limit loads at most 1/memoryShare of it.
+	worstBytes    = 96 << 20
+	memoryShare   = 16
+	assumedMemory = 512 << 20
 	// storedOverhead is the least that a key takes in the database, besides its name and its value.
 	storedOverhead = 40
 
@@ -26,6 +29,12 @@ const (
 	growth     = 4
 	firstChunk = 10 // of a RangeStream (etcd: initialStreamChunkLimit)
 )
+
+// Limits are those of a member, in bytes.
+type Limits struct {
+	LargestValue int64 // 0 means etcd's default
+	Memory       int64 // 0 means unknown, which counts as little
+}
 
 // Page is a request for the first keys of a range.
 type Page struct {
@@ -72,6 +81,7 @@ type Pager struct {
 
 	window  window
 	largest int64 // in bytes
+	worst   int64 // the most bytes that the member may load at once
 	// unread is the most that the database can have besides the pages so far, and ahead the least number of keys in that.
 	unread, ahead int64
 	knowsSize     bool
@@ -79,9 +89,10 @@ type Pager struct {
 	waryFor, waryLimit int64
 }
 
-// New returns a Pager. largestValue is in bytes; 0 means etcd's default.
-func New(prefix string, largestValue int64) *Pager {
-	p := &Pager{window: window{end: prefixEnd(prefix)}, largest: max(largestValue, DefaultLargestValue)}
+// New returns a Pager for a member with these limits.
+func New(prefix string, limits Limits) *Pager {
+	p := &Pager{window: window{end: prefixEnd(prefix)}, largest: max(limits.LargestValue, DefaultLargestValue)}
+	p.worst = min(worstBytes, cmp.Or(limits.Memory, assumedMemory)/memoryShare)
 	p.Page = Page{From: prefix, To: p.window.end, Stream: true}
 	p.Page.Limit = min(firstKeys, p.safeLimit())
 	return p
@@ -138,13 +149,13 @@ func (p *Pager) usualBytes() int64 {
 	return usualBytes
 }
 
-// safeLimit returns how many keys a page may have, so that the member never loads more than worstBytes at once.
+// safeLimit returns how many keys a page may have, so that the member never loads more than p.worst at once.
 func (p *Pager) safeLimit() int64 {
-	atOnce := max(1, worstBytes/p.largest)
+	atOnce := max(1, p.worst/p.largest)
 	switch {
 	case p.waryFor > 0:
-		return p.waryLimit
-	case p.knowsSize && p.unread-storedOverhead*p.ahead <= worstBytes:
+		return min(p.waryLimit, atOnce)
+	case p.knowsSize && p.unread-storedOverhead*p.ahead <= p.worst:
 		return maxKeys
 	case p.Page.Stream: // each chunk has at most twice the keys of the one before
 		return max(atOnce, 2*atOnce-firstChunk)

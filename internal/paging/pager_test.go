@@ -1,6 +1,7 @@
 package paging
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
@@ -15,6 +16,7 @@ type member struct {
 	sizeOf    func(i int) int
 	hasStream bool
 	inUse     int64
+	memory    int64
 
 	read           []string
 	pages, counted int
@@ -23,7 +25,7 @@ type member struct {
 
 func (m *member) walk(t *testing.T, prefix string) {
 	t.Helper()
-	p := New(prefix, 0)
+	p := New(prefix, Limits{Memory: cmp.Or(m.memory, 2<<30)})
 	p.Pin(1, m.inUse)
 	for ; !p.Done; m.pages++ {
 		if r, ok := m.answer(p.Page); ok {
@@ -139,5 +141,18 @@ func TestPagesGrowAgainAfterLargeValues(t *testing.T) {
 	m.sizeOf = func(i int) int { return map[bool]int{true: 1 << 20}[i < 20] }
 	if m.walk(t, ""); m.pages > 100 {
 		t.Errorf("%d pages", m.pages)
+	}
+}
+
+func TestAMemberWithLittleMemoryLoadsLess(t *testing.T) {
+	keys := sortedKeys(6000, func(i int) string { return fmt.Sprintf("/%06d", i) })
+	for _, memory := range []int64{64 << 20, 256 << 20, 512 << 20} {
+		for _, hasStream := range []bool{false, true} {
+			m := member{keys: keys, hasStream: hasStream, memory: memory, inUse: 91 << 20}
+			m.sizeOf = func(i int) int { return map[bool]int{true: DefaultLargestValue - 100}[i >= 5000 && i < 5060] }
+			if m.walk(t, ""); m.loaded > memory/16 {
+				t.Errorf("stream %t: %d of %d MiB were loaded at once", hasStream, m.loaded>>20, memory>>20)
+			}
+		}
 	}
 }

@@ -21,6 +21,12 @@ func HasMoreMemory(a, b corev1.ResourceRequirements) bool {
 	return cmp.Or(a.Limits.Memory().Value(), math.MaxInt64) > cmp.Or(b.Limits.Memory().Value(), math.MaxInt64)
 }
 
+// MemoryLimit returns the memory limit of etcd in a Pod, which may come from a LimitRange. Without one, it returns math.MaxInt64.
+func MemoryLimit(pod *corev1.Pod) int64 {
+	limits := etcdContainerOf(pod).Resources.Limits
+	return cmp.Or(limits.Memory().Value(), math.MaxInt64)
+}
+
 func memoryRequest(r corev1.ResourceRequirements) int64 {
 	return Amount(corev1.ResourceMemory, WithDefaultRequests(r).Requests[corev1.ResourceMemory])
 }

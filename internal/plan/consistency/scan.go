@@ -23,9 +23,9 @@ type Scan struct {
 	differs map[uint64]bool // voters that were dropped after their pages had differed from those of all others
 }
 
-// NewScan begins a scan of these voters. largestValue is in bytes; 0 means etcd's default.
-func NewScan(voters []uint64, largestValue int64) *Scan {
-	s := &Scan{Pager: paging.New("", largestValue), hashes: map[uint64]Hash{}, differs: map[uint64]bool{}}
+// NewScan begins a scan of these voters.
+func NewScan(voters []uint64, limits paging.Limits) *Scan {
+	s := &Scan{Pager: paging.New("", limits), hashes: map[uint64]Hash{}, differs: map[uint64]bool{}}
 	for _, id := range voters {
 		s.hashes[id] = Hash{ID: id}
 	}

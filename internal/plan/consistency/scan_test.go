@@ -12,7 +12,7 @@ func pageUpTo(last string, hash uint32) PageHash {
 }
 
 func TestADamagedKeyDoesNotLeadAScanAstray(t *testing.T) {
-	s := NewScan([]uint64{1, 2, 3}, 1)
+	s := NewScan([]uint64{1, 2, 3}, paging.Limits{})
 	s.Page.From = "m"
 	s.Add(map[uint64]PageHash{1: pageUpTo("a", 0), 2: pageUpTo("n", 0), 3: pageUpTo("z", 0)})
 	if s.Page.From != "n\x00" {
@@ -27,7 +27,7 @@ func TestADamagedKeyDoesNotLeadAScanAstray(t *testing.T) {
 func TestScanRemembersADifferenceOfADroppedVoter(t *testing.T) {
 	same, other := pageUpTo("a", 1), pageUpTo("a", 2)
 	for want, page := range map[Agreement]PageHash{Agreed: same, Diverged: other} {
-		s := NewScan([]uint64{1, 2, 3}, 1<<20)
+		s := NewScan([]uint64{1, 2, 3}, paging.Limits{})
 		s.Page.Revision = 9
 		s.Add(map[uint64]PageHash{1: same, 2: same, 3: page})
 		s.Drop(3, "timeout")
