@@ -14,7 +14,7 @@ import (
 
 // takeSteps takes the step of first, and the rest of its batch. Only a new observation ends with AuthReady.
 func (r *Reconciler) takeSteps(ctx context.Context, s *authState, client etcd.Client, first auth.Decision) (time.Duration, error) {
-	batch := auth.NewBatch(s.auth)
+	batch := auth.NewBatch(s.auth, r.Now())
 	d := first
 	for {
 		if batch.Add(d.Step) {
@@ -35,6 +35,7 @@ func (r *Reconciler) takeSteps(ctx context.Context, s *authState, client etcd.Cl
 		}
 		r.recordEvents(s.cluster, d, true)
 		d = next
+		time.Sleep(batch.Pause(s.auth, r.Now()))
 	}
 	s.auth.Record = batch.End(s.auth, auth.Nothing{})
 	return r.finishReconcile(ctx, s, d, true)

@@ -3,21 +3,38 @@ package auth
 import (
 	"maps"
 	"slices"
+	"time"
 )
 
-// maxBatchSteps lets a reconcile see changes of the spec soon, and free its worker.
-const maxBatchSteps = 256
+const (
+	// maxBatchSteps lets a reconcile see changes of the spec soon, and free its worker.
+	maxBatchSteps = 256
+	// etcd repeats a login until no user or role has changed during its check of the password. So each burst of steps is followed by a
+	// pause, which is long enough for two checks.
+	longestBurst = time.Second
+	loginPause   = 250 * time.Millisecond
+)
 
 // Batch is the steps that follow one observation. Reading all users and roles before each step would take quadratic work.
 type Batch struct {
 	before      Record
 	steps       int
+	burstBegan  time.Time
 	isOver      bool
 	isRecordDue bool
 }
 
 // NewBatch begins a batch for a state that was just observed.
-func NewBatch(a State) *Batch { return &Batch{before: a.Record} }
+func NewBatch(a State, now time.Time) *Batch { return &Batch{before: a.Record, burstBegan: now} }
+
+// Pause returns how long to wait before the next step, so that clients can log in.
+func (b *Batch) Pause(a State, now time.Time) time.Duration {
+	if !a.Observed.Enabled || now.Sub(b.burstBegan) < longestBurst {
+		return 0
+	}
+	b.burstBegan = now.Add(loginPause)
+	return loginPause
+}
 
 // Add adds the step that is about to be taken. It reports whether the record must be stored first: it says what the operator intends to
 // do in etcd.

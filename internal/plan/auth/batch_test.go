@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // runBatch takes the steps of one batch, and lists their types. "store" is a write of the record. etcd does not answer the step fails.
 func runBatch(a State, fails Step) (steps string, record Record) {
 	var taken []string
-	batch := NewBatch(a)
+	batch := NewBatch(a, time.Time{})
 	for d, ok := Next(a), true; ok; d, ok = batch.Next(a) {
 		if batch.Add(d.Step) {
 			taken = append(taken, "store")
@@ -71,5 +72,23 @@ func TestBatches(t *testing.T) {
 				t.Errorf("got %q and the record %q, want %q and %q", steps, names, tc.steps, tc.record)
 			}
 		})
+	}
+}
+
+func TestABatchPausesForLoginsEachSecond(t *testing.T) {
+	for enabled, want := range map[bool][]int{true: {10, 20, 30}, false: nil} {
+		a, now := State{Observed: Observed{Enabled: enabled}}, time.Unix(0, 0)
+		batch := NewBatch(a, now)
+		var pausedAfter []int
+		for step := 1; step <= 35; step++ {
+			now = now.Add(100 * time.Millisecond)
+			if pause := batch.Pause(a, now); pause > 0 {
+				now = now.Add(pause)
+				pausedAfter = append(pausedAfter, step)
+			}
+		}
+		if !slices.Equal(pausedAfter, want) {
+			t.Errorf("authentication enabled is %t: paused after the steps %v", enabled, pausedAfter)
+		}
 	}
 }
