@@ -19,6 +19,31 @@ func keyStore(refused error, keys ...string) *editableKeys {
 	return k
 }
 
+// copyKeys runs the command for a destination with so many free bytes.
+func copyKeys(t *testing.T, from, to *editableKeys, flags string, free int64) (string, error) {
+	t.Helper()
+	old, s := namedState("demo-old", []string{"demo-old-b6k2n"}), demoState(1)
+	old.Members[0].Probe.Status.DBSizeInUse = 10 * mib
+	s.Members[0].Probe.Status.DBSizeQuota = s.Members[0].Probe.Status.DBSizeInUse + free
+	from.Client, to.Client = stateClient{state: old, member: old.Members[0]}, stateClient{state: s, member: s.Members[0]}
+	stores := map[string]etcd.Client{observe.ClientURL(old.Members[0].Object): from, observe.ClientURL(s.Members[0].Object): to}
+	env := testEnv{state: s, objects: objectsOf(old)}
+	env.dialer = dialFunc(func(at etcd.Target) (etcd.Client, error) { return stores[at.Endpoint], nil })
+	return env.run(t, strings.Fields("copy-keys demo-old demo "+flags)...)
+}
+
+func TestKeysThatExceedTheQuotaAreNotCopied(t *testing.T) {
+	for flags, copied := range map[string]int{"--prefix=": 0, "--prefix= --dry-run": 0, "--prefix=/a": 1} {
+		from, to := keyStore(nil, "/a"), keyStore(nil)
+		from.put("/large", strings.Repeat("x", mib), 0)
+		_, err := copyKeys(t, from, to, flags, mib)
+		isRefused := err != nil && strings.Contains(err.Error(), "only 1 MiB of the quota are free")
+		if len(to.keys) != copied || isRefused != (copied == 0) {
+			t.Errorf("%s: copied %d keys, %v", flags, len(to.keys), err)
+		}
+	}
+}
+
 // TestOnlyMissingKeysAreCopied copies into a cluster that already has /app/a. The key /app/c has a lease, so it is never copied.
 func TestOnlyMissingKeysAreCopied(t *testing.T) {
 	from := keyStore(nil, "/app/a", "/app/b", "/other")
@@ -38,12 +63,7 @@ func TestOnlyMissingKeysAreCopied(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			to := keyStore(c.refused, "/app/a")
-			old, s := namedState("demo-old", []string{"demo-old-b6k2n"}), demoState(1)
-			from.Client, to.Client = stateClient{state: old, member: old.Members[0]}, stateClient{state: s, member: s.Members[0]}
-			stores := map[string]etcd.Client{observe.ClientURL(old.Members[0].Object): from, observe.ClientURL(s.Members[0].Object): to}
-			env := testEnv{state: s, objects: objectsOf(old)}
-			env.dialer = dialFunc(func(at etcd.Target) (etcd.Client, error) { return stores[at.Endpoint], nil })
-			out, err := env.run(t, strings.Fields("copy-keys demo-old demo "+c.flags)...)
+			out, err := copyKeys(t, from, to, c.flags, 1<<30)
 			if !errors.Is(err, c.refused) {
 				t.Errorf("got %v", err)
 			}

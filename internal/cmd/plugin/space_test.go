@@ -199,7 +199,7 @@ func TestPreviewsSayWhatIsFreedAndWhoIsInterrupted(t *testing.T) {
 		container.Args = slices.Insert(container.Args, 0, "--restart-request=/run/peer-addresses/restart-before")
 	}
 	contains(t, env.transcript(t, "defrag demo --dry-run"), "about 4 MiB of 100 MiB; it restarts", "leadership moves", "compact demo")
-	contains(t, env.transcript(t, "compact demo --dry-run"), "part of the 96 MiB", "Watchers (12 now)", "defrag demo")
+	contains(t, env.transcript(t, "compact demo --dry-run"), "cannot estimate", "part of the 96 MiB", "Watchers (12 now)", "defrag demo")
 	contains(t, env.transcript(t, "compact demo --dry-run --keep 600"), "frees nothing")
 	if out, changes := changesOf(t, env, "defrag demo"); len(changes) == 0 || !strings.Contains(out, "this frees little") {
 		t.Errorf("a script must be warned, and not stopped:\n%s", out)

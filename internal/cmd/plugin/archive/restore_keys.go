@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
@@ -84,7 +82,11 @@ func (r *keyRestore) previewAndWrite(ctx context.Context, a archive.Archive, mem
 	if err != nil {
 		return fmt.Errorf("read the size of the database of %s: %w", r.name, err)
 	}
-	r.quotaProblem = quotaProblem(cluster, status, d.pending())
+	var space cli.Space
+	for _, e := range d.pending() {
+		space.Add(e.Key, e.Value)
+	}
+	r.quotaProblem = space.QuotaProblem(cluster, status)
 	if r.apply && r.quotaProblem != "" {
 		return errors.New("nothing was changed: " + r.quotaProblem)
 	}
@@ -114,24 +116,6 @@ func (r *keyRestore) parseFlags(cluster string) (t archive.Target, err error) {
 		return t, fmt.Errorf("--until %w", err)
 	}
 	return t, nil
-}
-
-// quotaProblem returns a message if the edits would exceed the quota, or "". NOSPACE would block the writes of all clients.
-// Deletions free no space until a compaction.
-func quotaProblem(c *v1alpha2.EtcdCluster, status etcd.Status, edits []etcd.Edit) string {
-	const rowBytes = 64 // overhead per key
-	var needed int64
-	for _, e := range edits {
-		needed += int64(len(e.Key) + len(e.Value) + rowBytes)
-	}
-	needed += needed / 2 // pages are never full
-	quota := cmp.Or(max(status.DBSizeQuota, 0), resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c)))
-	free := max(quota-status.DBSizeInUse, 0)
-	if needed <= free {
-		return ""
-	}
-	return fmt.Sprintf("the keys need about %s, but only %s of the quota are free: raise spec.options.quotaBackendBytes, or free the space "+
-		"of deleted keys with \"kubectl etcd compact %s\"", bytesize.Format(needed), bytesize.Format(free), c.Name)
 }
 
 func (r *keyRestore) readArchived(ctx context.Context, a archive.Archive, t archive.Target) (archivedState, error) {

@@ -45,7 +45,11 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 				_, err := fmt.Fprintf(m.Out, "There are only %s revisions: nothing to compact.\n", ui.Number(status.Revision))
 				return err
 			}
-			_ = m.Fprintf(m.ErrOut, "%s", compactPreview(databaseToCompact(ctx, m, o), keep, o.Cluster.Name))
+			database, err := databaseToCompact(ctx, m, o)
+			if err != nil {
+				return err
+			}
+			_ = m.Fprintf(m.ErrOut, "%s", compactPreview(database, keep, o.Cluster.Name))
 			risksGap := warnOfGaps(ctx, m, o.Cluster, revision)
 			if m.DryRun {
 				return m.PrintDryRun("compact the history before revision %s", ui.Number(revision))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/etcd"
@@ -30,7 +31,7 @@ func copyKeysCommand(s *cli.Session) *cobra.Command {
 		Long: `Copy the keys that begin with a prefix from one cluster to another one in the same namespace.
 
 Keys that already exist in TO are skipped, unless you add --overwrite. Keys with a lease are not copied: they
-would never expire.`,
+would never expire. If the keys would exceed the quota of TO, none is copied.`,
 		Example: `  kubectl etcd copy-keys demo-old demo --prefix /app/
   kubectl etcd copy-keys demo-old demo --prefix /app/settings --overwrite`,
 		Annotations:       cli.RequiresPermissions(cli.ReadPermissions),
@@ -44,15 +45,15 @@ would never expire.`,
 			if err != nil {
 				return err
 			}
-			to, _, err := k.KeyEditor(cmd.Context(), args[1])
+			to, destination, err := k.KeyEditor(cmd.Context(), args[1])
 			if err != nil {
 				return err
 			}
-			if s.DryRun {
-				return k.preview(cmd.Context(), from, to)
+			if err := k.checkQuota(cmd.Context(), from, to, destination); err != nil || s.DryRun {
+				return err
 			}
 			err = k.run(cmd.Context(), from, to)
-			return errors.Join(err, k.Fprintf(k.Out, "%s\n", k.summary(args[0], args[1])))
+			return errors.Join(err, k.Fprintf(k.Out, "%s\n", k.summary(args[0], args[1], errors.Is(err, etcd.ErrAmbiguous))))
 		},
 	}
 	cmd.Flags().StringVar(&k.prefix, "prefix", "", `Key prefix; "" copies all keys`)
@@ -105,34 +106,62 @@ func (k *keyCopy) read(ctx context.Context, from etcd.KeyReader, activity string
 	return err
 }
 
-// preview counts the keys that run would write.
-func (k *keyCopy) preview(ctx context.Context, from, to etcd.KeyReader) error {
-	exists := map[string]bool{}
-	if err := k.read(ctx, to, "Reading the keys of the destination", func(kv etcd.KeyValue) { exists[string(kv.Key)] = true }); err != nil {
-		return err
+// checkQuota refuses keys that do not fit into the destination. It reads them only if the whole source would not fit, and in a dry run,
+// for which it prints their numbers.
+func (k *keyCopy) checkQuota(ctx context.Context, from, to etcd.KeyEditor, destination *v1alpha2.EtcdCluster) error {
+	source, errFrom := from.Status(ctx)
+	status, errTo := to.Status(ctx)
+	if err := cmp.Or(errFrom, errTo); err != nil {
+		return fmt.Errorf("read the sizes of the databases: %w", err)
 	}
-	var added, replaced, skipped int64
-	err := k.read(ctx, from, "Reading the keys of the source", func(kv etcd.KeyValue) {
-		switch {
-		case kv.Lease != 0:
-			skipped++
-		case !exists[string(kv.Key)]:
-			added++
-		case k.overwrite:
-			replaced++
-		default:
-			skipped++
-		}
-	})
+	if all := cli.Space(source.DBSizeInUse); !k.DryRun && all.QuotaProblem(destination, status) == "" {
+		return nil
+	}
+	n, err := k.count(ctx, from, to)
 	if err != nil {
 		return err
 	}
-	return k.PrintDryRun("copy keys: %s new, %s overwritten, %s skipped", ui.Number(added), ui.Number(replaced), ui.Number(skipped))
+	if problem := n.space.QuotaProblem(destination, status); problem != "" {
+		return errors.New("nothing was changed: " + problem)
+	}
+	if !k.DryRun {
+		return nil
+	}
+	return k.PrintDryRun("copy keys: %s new, %s overwritten, %s skipped", ui.Number(n.added), ui.Number(n.replaced), ui.Number(n.skipped))
+}
+
+type copyCounts struct {
+	added, replaced, skipped int64
+	space                    cli.Space
+}
+
+// count counts the keys that run would write.
+func (k *keyCopy) count(ctx context.Context, from, to etcd.KeyReader) (n copyCounts, _ error) {
+	exists := map[string]bool{}
+	if err := k.read(ctx, to, "Reading the keys of the destination", func(kv etcd.KeyValue) { exists[string(kv.Key)] = true }); err != nil {
+		return n, err
+	}
+	err := k.read(ctx, from, "Reading the keys of the source", func(kv etcd.KeyValue) {
+		switch isNew := !exists[string(kv.Key)]; {
+		case kv.Lease != 0, !isNew && !k.overwrite:
+			n.skipped++
+			return
+		case isNew:
+			n.added++
+		default:
+			n.replaced++
+		}
+		n.space.Add(kv.Key, kv.Value)
+	})
+	return n, err
 }
 
 // summary says how many keys were copied.
-func (k *keyCopy) summary(from, to string) string {
+func (k *keyCopy) summary(from, to string, isUncertain bool) string {
 	text := fmt.Sprintf("Keys from %s to %s: %s copied", from, to, ui.Number(k.copied))
+	if isUncertain {
+		text += ", and perhaps more"
+	}
 	switch {
 	case k.existing == 1:
 		text += "; 1 already exists and is unchanged"

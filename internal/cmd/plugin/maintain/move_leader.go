@@ -20,7 +20,7 @@ func moveLeaderCommand(s *cli.Session) *cobra.Command {
 	m, to := &cli.Target{Session: s}, ""
 	var cmd *cobra.Command
 	cmd = m.Command("move-leader CLUSTER", "Transfer leadership to another member",
-		`Transfer leadership to another member. Without --to, the target is chosen as by the operator.
+		`Transfer leadership to another member. Without --to, the command chooses a healthy voter.
 
 Raft drops the writes that arrive during the transfer, which takes some milliseconds. They fail, or hang until the
 client's timeout. So clients need short timeouts and retries.

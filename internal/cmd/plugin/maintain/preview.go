@@ -36,15 +36,20 @@ func (m *defragOptions) preview(o *remote.Observation, byOperator bool) {
 }
 
 // databaseToCompact reads all keys for a dry run, if it can: metrics cannot tell a long history from a few large keys.
-func databaseToCompact(ctx context.Context, m *cli.Target, o *remote.Observation) plan.Database {
+func databaseToCompact(ctx context.Context, m *cli.Target, o *remote.Observation) (plan.Database, error) {
 	if from, err := memberToRead(m, o); m.DryRun && err == nil {
-		if keys, err := scanKeys(ctx, m.Session, from, "", func(etcd.KeyValue) {}); err == nil {
+		keys, err := scanKeys(ctx, m.Session, from, "", func(etcd.KeyValue) {})
+		switch {
+		case err == nil:
 			d, _ := keys.database(ctx, m.Session, o)
-			return d
+			return d, nil
+		case ctx.Err() != nil:
+			return plan.Database{}, context.Cause(ctx)
 		}
+		_, _ = fmt.Fprintf(m.ErrOut, "Warning: cannot estimate what is freed: %s: %s\n", from.Object.Name, remote.ShortError(err))
 	}
 	m.ReadCounts(ctx, o)
-	return o.PlannerInput.LargestDatabase()
+	return o.PlannerInput.LargestDatabase(), nil
 }
 
 // compactPreview says what a compaction that keeps some revisions frees, and whom it interrupts.
