@@ -35,7 +35,10 @@ func (r *Reconciler) takeSteps(ctx context.Context, s *authState, client etcd.Cl
 		}
 		r.recordEvents(s.cluster, d, true)
 		d = next
-		time.Sleep(batch.Pause(s.auth, r.Now()))
+		select { // a requeue would cost a new observation
+		case <-time.After(batch.Pause(s.auth, r.Now())):
+		case <-ctx.Done():
+		}
 	}
 	s.auth.Record = batch.End(s.auth, auth.Nothing{})
 	return r.finishReconcile(ctx, s, d, true)
