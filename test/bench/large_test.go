@@ -42,10 +42,10 @@ func TestLargeDatabase(t *testing.T) {
 		run  func()
 	}{
 		{"idle", func() { time.Sleep(time.Minute) }},
-		{"verify", func() { p.runPlugin("verify") }},
+		{"verify", func() { p.runPlugin("verify", p.cluster.Name) }},
 		{"compact", p.compact},
 		{"lose-leader", p.loseLeader},
-		{"defragment", func() { p.runPlugin("defrag") }},
+		{"defragment", func() { p.runPlugin("defrag", p.cluster.Name) }},
 		{"restart", p.restart},
 		{"add", func() { p.resize(4) }},
 		{"remove", func() { p.resize(3) }},
@@ -60,6 +60,34 @@ func TestLargeDatabase(t *testing.T) {
 			p.measure(o.name, o.run)
 		}
 	}
+}
+
+// TestLargestDatabase saves, verifies and restores a database of almost 8 GiB, etcd's advised maximum. It needs 40 GB of disk space.
+func TestLargestDatabase(t *testing.T) {
+	megabytes := intFromEnv(t, "BENCH_DATA_MB", 7800)
+	t.Setenv("BENCH_FRESH", "1")
+	b, err := bed.Connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"}}
+	c.Spec.Version, c.Spec.Replicas = etcdVersion, new(int32(1))
+	c.Spec.Storage = v1alpha2.StorageSpec{Size: mebibytes(4 * megabytes)}
+	c.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(9 << 30))} // a restore wants a tenth of it free
+	s := &snapshotBench{benchCluster: &benchCluster{t: t, Bed: b, cluster: c}}
+	s.must(s.Create(t.Context(), c))
+	s.await("ready", s.ready)
+	s.writeAged(megabytes)
+	fmt.Printf("\nThe file has %s\n", s.refresh().Status.DBSize)
+	measure := func(name string, run func()) {
+		began, peaks := time.Now(), s.watchMemory()
+		run()
+		_, agent := peaks()
+		fmt.Printf("%-13s %6.1f s, agent %d MB\n", name, time.Since(began).Seconds(), agent/1e6)
+	}
+	measure("snapshot", func() { s.takeSnapshot(s.bucket.Location("", false)) })
+	measure("verification", func() { s.runPlugin("snapshot", "verify", s.last.Name, "--wait") })
+	measure("restore", func() { s.restoreWithOperator() })
 }
 
 type largeCluster struct {
@@ -154,17 +182,17 @@ func (p *benchCluster) watchMemory() (stop func() (operator, agent int64)) {
 	}
 }
 
-func (p *largeCluster) runPlugin(command string) {
+func (p *benchCluster) runPlugin(args ...string) {
 	var out strings.Builder
 	cmd := plugin.Command(cli.NewSession(cli.Environment{
 		IOStreams: genericiooptions.IOStreams{In: strings.NewReader(""), Out: &out, ErrOut: &out},
 		Clock:     clock.RealClock{}, Getenv: func(string) string { return "" },
 	}))
-	cmd.SetArgs([]string{command, p.cluster.Name, "--kubeconfig=" + p.Kubeconfig(), "--namespace=" + p.cluster.Namespace})
+	cmd.SetArgs(append(args, "--kubeconfig="+p.Kubeconfig(), "--namespace="+p.cluster.Namespace))
 	err := cmd.ExecuteContext(p.t.Context())
 	p.t.Cleanup(func() { p.t.Log(out.String()) })
 	p.must(err)
-	p.await(command, p.ready)
+	p.await("ready", p.ready)
 }
 
 func (p *largeCluster) change(edit func(*v1alpha2.EtcdCluster)) *v1alpha2.EtcdCluster {

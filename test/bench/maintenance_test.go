@@ -34,7 +34,7 @@ func TestMaintenance(t *testing.T) {
 	p.measure("remove-two", func() { p.resize(3) })
 	p.measure("10-transfers", func() {
 		for range 10 {
-			p.runPlugin("move-leader")
+			p.runPlugin("move-leader", p.cluster.Name)
 			time.Sleep(time.Second)
 		}
 	})

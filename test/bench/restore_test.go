@@ -20,7 +20,7 @@ func (s *snapshotBench) restoreWithOperator() outcome {
 	c := &v1alpha2.EtcdCluster{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.cluster.Namespace, Name: fmt.Sprintf("restored-%d", s.n)},
 		Spec: v1alpha2.EtcdClusterSpec{
-			Replicas: new(int32(1)), Version: etcdVersion, Storage: s.cluster.Spec.Storage,
+			Replicas: new(int32(1)), Version: etcdVersion, Storage: s.cluster.Spec.Storage, Options: s.cluster.Spec.Options,
 			Bootstrap: &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{SnapshotRef: &corev1.LocalObjectReference{Name: s.last.Name}}},
 		},
 	}
@@ -28,6 +28,9 @@ func (s *snapshotBench) restoreWithOperator() outcome {
 	s.must(s.Create(s.t.Context(), c))
 	s.await("the restored cluster", func() bool {
 		s.must(s.Get(s.t.Context(), client.ObjectKeyFromObject(c), c))
+		if meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionStalled) {
+			s.t.Fatalf("the restore is stalled: %+v", c.Status.Conditions)
+		}
 		return meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAvailable)
 	})
 	took := time.Since(began)
