@@ -197,7 +197,7 @@ func TestRealReadsAndWritesOutlastABurstOfNewRoles(t *testing.T) {
 		editor, _ := etcd.KeyEditorOf(c.root)
 		m, admin := keyedMember{c, editor}, c.dial("a")
 		m.write("a/", count, 20_000)
-		page := paging.Page{Limit: 100, Stream: true}
+		page := paging.Page{To: "b", Limit: 100, Stream: true}
 		want, err := c.root.HashPage(t.Context(), page)
 		must(t, err)
 		burst := make(chan error, 1)
