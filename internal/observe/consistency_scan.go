@@ -36,7 +36,7 @@ func (s *State) BeginScan(observed plan.Cluster) *Scan {
 	for _, v := range voters {
 		ids = append(ids, v.id)
 	}
-	pages := consistency.NewScan(ids, limitsOf(s.Cluster.Spec.Options, s.Members...))
+	pages := consistency.NewScan(ids, s.scanLimits())
 	for _, v := range voters {
 		if v.client == nil {
 			pages.Drop(v.id, v.problem)
@@ -142,6 +142,15 @@ func (v voter) hashPage(ctx context.Context, page paging.Page) (etcd.PageHash, e
 	ctx, cancel := context.WithTimeout(ctx, pageTimeout)
 	defer cancel()
 	return v.client.HashPage(ctx, page)
+}
+
+// scanLimits also covers the external members of a join, whose memory limits are unknown.
+func (s *State) scanLimits() paging.Limits {
+	limits := limitsOf(s.Cluster.Spec.Options, s.Members...)
+	if len(s.join.external) > 0 {
+		limits.Memory = min(limits.Memory, paging.AssumedMemory)
+	}
+	return limits
 }
 
 // limitsOf returns limits for a page of keys that suit all these members.

@@ -12,15 +12,16 @@ const (
 	DefaultLargestValue = 3 << 19
 	// ResponseBytes is the size of the largest response that a client should accept.
 	ResponseBytes = 16 << 20
+	// AssumedMemory stands in for the memory limit of a member that the operator does not run.
+	AssumedMemory = 512 << 20
 
 	// usualBytes is the size of a page if its values are like those of the last one. A stream divides its page into chunks.
 	usualBytes       = 2 << 20
 	usualStreamBytes = 8 << 20
 	// worstBytes is the most that a member may have to load at once, whatever the values are. It needs as much again to encode them, and
 	// Go's heap may grow to twice that. So a member with a memory limit loads at most 1/memoryShare of it.
-	worstBytes    = 96 << 20
-	memoryShare   = 16
-	assumedMemory = 512 << 20
+	worstBytes  = 96 << 20
+	memoryShare = 16
 	// storedOverhead is the least that a key takes in the database, besides its name and its value.
 	storedOverhead = 40
 
@@ -33,7 +34,7 @@ const (
 // Limits are those of a member, in bytes.
 type Limits struct {
 	LargestValue int64 // 0 means etcd's default
-	Memory       int64 // 0 means unknown, which counts as little
+	Memory       int64 // 0 means AssumedMemory
 }
 
 // Page is a request for the first keys of a range.
@@ -92,7 +93,7 @@ type Pager struct {
 // New returns a Pager for a member with these limits.
 func New(prefix string, limits Limits) *Pager {
 	p := &Pager{window: window{end: prefixEnd(prefix)}, largest: max(limits.LargestValue, DefaultLargestValue)}
-	p.worst = min(worstBytes, cmp.Or(limits.Memory, assumedMemory)/memoryShare)
+	p.worst = min(worstBytes, cmp.Or(limits.Memory, AssumedMemory)/memoryShare)
 	p.Page = Page{From: prefix, To: p.window.end, Stream: true}
 	p.Page.Limit = min(firstKeys, p.safeLimit())
 	return p
