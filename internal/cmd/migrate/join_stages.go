@@ -124,7 +124,7 @@ func (j *joiner) runFinish(ctx context.Context) error {
 	}
 	printNotes(j.Out, j.notes...)
 	steps := append(j.lockStep(),
-		step{"make all new members voters, and compare old and new data if the database is small", j.promoteNewMembers})
+		step{"make all new members voters, and compare their data with that of the old ones", j.promoteNewMembers})
 	if j.record.Source.Kind == kindMachines {
 		steps = append(steps, step{"wait while you move the clients, and stop the old members one at a time", j.awaitMachines})
 	} else {
