@@ -58,9 +58,8 @@ type EtcdSnapshotScheduleSpec struct {
 
 	// TimeZone is a name of the IANA database, for example Europe/Berlin. Default: UTC.
 	//
-	// When clocks change, a schedule with fixed hours still runs once for each time: a skipped time runs directly after
-	// the change, and a repeated time runs only the first time. A schedule with * or a step in the hour field follows the
-	// changed clock.
+	// When clocks change, a schedule still runs once for each time: a skipped time runs directly after the change, and a
+	// repeated time runs only the first time. A schedule that runs in every hour follows the changed clock.
 	//
 	// +optional
 	TimeZone string `json:"timeZone,omitempty"`

@@ -43,7 +43,7 @@ func Parse(spec, zone string, created time.Time) (next func(after time.Time) tim
 	if !ok {
 		return nil, fmt.Errorf("spec.schedule: %q is neither a cron expression nor \"@every DURATION\"", spec)
 	}
-	if hasHourInterval(spec) {
+	if runsEveryHour(fields) {
 		fields.Location = location
 		return fields.Next, nil
 	}
@@ -51,12 +51,10 @@ func Parse(spec, zone string, created time.Time) (next func(after time.Time) tim
 	return func(after time.Time) time.Time { return nextLocalRun(fields, after, location) }, nil
 }
 
-// hasHourInterval reports whether the hour field is an interval, such as * or */8, instead of fixed hours, such as 2 or
-// 2,3. Such a schedule needs no correction when daylight saving time begins or ends.
-func hasHourInterval(spec string) bool {
-	fields := strings.Fields(spec)
-	isInterval := len(fields) > 1 && strings.ContainsAny(fields[1], "*?/")
-	return spec == "@hourly" || isInterval
+// runsEveryHour reports whether all hours match. Such a schedule needs no correction when daylight saving time begins or ends.
+func runsEveryHour(fields *cron.SpecSchedule) bool {
+	const allHours = 1<<24 - 1
+	return fields.Hour&allHours == allHours
 }
 
 // nextLocalRun returns the next run of a schedule with fixed hours. It first finds the next matching wall-clock time, and then the moment

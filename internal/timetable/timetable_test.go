@@ -62,6 +62,8 @@ func TestRunsWhenClocksChange(t *testing.T) {
 		"an hourly schedule has 23 runs in spring":       {"0 * 29 3 *", "Europe/Berlin", "2026-03-28T22:30:00Z", hours(28, 23, 29, 21)},
 		"an hourly schedule has 25 runs in autumn":       {"0 * 25 10 *", "Europe/Berlin", "2026-10-24T21:30:00Z", hours(24, 22, 25, 22)},
 		"*/8 follows the local clocks":                   {"0 */8 * * *", "Europe/Berlin", autumn, "24T14:00 24T22:00 25T07:00 25T15:00"},
+		"a step loses no run to a skipped hour":          {"30 2/12 * * *", "Europe/Berlin", spring, "28T13:30 29T01:00 29T12:30"},
+		"a list of all hours is hourly":                  {"0 0-23 25 10 *", "Europe/Berlin", "2026-10-24T21:30:00Z", hours(24, 22, 25, 22)},
 		"midnight can be skipped":                        {"@daily", "Asia/Beirut", spring, "28T22:00 29T21:00"},
 		"midnight can be repeated":                       {"@daily", "America/Havana", "2026-10-31T12:00:00Z", "01T04:00"},
 		"clocks can change by half an hour":              {"15 2 * * *", "Australia/Lord_Howe", "2026-10-03T00:00:00Z", "03T15:30"},
