@@ -74,7 +74,16 @@ func parseTimelineID(o store.Object) (string, bool) {
 
 // hours returns the hours for which a timeline has a folder, oldest first.
 func (a Archive) hours(ctx context.Context, timeline string) ([]time.Time, error) {
-	all, err := list(ctx, a.Folder, store.Listing{Prefix: logFolder(timeline), Shallow: true}, func(o store.Object) (time.Time, bool) {
+	return a.listHours(ctx, store.Listing{Prefix: logFolder(timeline), Shallow: true, Hidden: true})
+}
+
+// currentHours leaves out the hours that have only deleted segments.
+func (a Archive) currentHours(ctx context.Context, timeline string) ([]time.Time, error) {
+	return a.listHours(ctx, store.Listing{Prefix: logFolder(timeline), Shallow: true})
+}
+
+func (a Archive) listHours(ctx context.Context, l store.Listing) ([]time.Time, error) {
+	all, err := listVisible(ctx, a.Folder, l, func(o store.Object) (time.Time, bool) {
 		hour, err := time.Parse(hourLayout, path.Base(o.Name))
 		return hour, err == nil
 	})

@@ -105,7 +105,7 @@ func (a Archive) pruneSegments(ctx context.Context, r retention, p *Pruned) erro
 	if err != nil {
 		return err
 	}
-	hours, err := a.hours(ctx, r.ID)
+	hours, err := a.currentHours(ctx, r.ID)
 	if err != nil {
 		return err
 	}
@@ -129,6 +129,32 @@ func (a Archive) pruneSegments(ctx context.Context, r retention, p *Pruned) erro
 		}
 		p.Segments += len(expired)
 		p.Bytes += bytes
+	}
+	return a.addKeysOfDeletedHours(ctx, r, hours, p)
+}
+
+// addKeysOfDeletedHours adds the keys of the segments that somebody else has deleted, because a restore reads their versions.
+// It goes back only to the newest hour that has expired: a bucket may keep the versions of pruned hours for years.
+func (a Archive) addKeysOfDeletedHours(ctx context.Context, r retention, current []time.Time, p *Pruned) error {
+	hours, err := a.hours(ctx, r.ID)
+	if err != nil {
+		return err
+	}
+	for _, hour := range slices.Backward(hours) {
+		if _, isCurrent := slices.BinarySearchFunc(current, hour, time.Time.Compare); isCurrent {
+			continue
+		}
+		segments, err := list(ctx, a.Folder, store.Listing{Prefix: hourFolder(r.ID, hour)}, ParseSegment)
+		if err != nil {
+			return err
+		}
+		needed := slices.DeleteFunc(slices.Clone(segments), func(s Segment) bool { return r.hasExpired(s.Point()) })
+		if len(segments) > 0 && len(needed) == 0 {
+			break
+		}
+		for _, s := range needed {
+			p.NeededKeys = addKey(p.NeededKeys, s.Key)
+		}
 	}
 	return nil
 }
