@@ -215,6 +215,9 @@ func (a azure) listPage(ctx context.Context, l Listing, marker *string) (page []
 func objectsOf(blobs []*container.BlobItem, l Listing) (all []Object) {
 	for _, b := range blobs {
 		info := valueOf(b.Properties)
+		if valueOf(info.ResourceType) == "directory" { // of an account with a hierarchical namespace
+			continue
+		}
 		o := Object{Name: valueOf(b.Name), Bytes: valueOf(info.ContentLength), Modified: valueOf(info.LastModified)}
 		if l.Hidden && !valueOf(b.IsCurrentVersion) {
 			o.HiddenVersion = valueOf(b.VersionID)

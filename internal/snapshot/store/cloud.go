@@ -115,7 +115,8 @@ func explain(client cloudClient, err error) error {
 var (
 	cloudCodes = map[string]error{
 		"ContainerNotFound": ErrNoBucket, "BucketNotFound": ErrNoBucket,
-		"BlobAlreadyExists": ErrExists, "ConditionNotMet": ErrExists, "BlobImmutableDueToPolicy": ErrDenied,
+		"BlobAlreadyExists": errPrecondition, "ConditionNotMet": errPrecondition, "BlobImmutableDueToPolicy": ErrDenied,
+		codeGoogle412: errGoogle412,
 	}
 	cloudStatuses = map[int]error{http.StatusUnauthorized: ErrDenied, http.StatusForbidden: ErrDenied, http.StatusNotFound: ErrNotFound}
 )
@@ -165,11 +166,14 @@ func (o cloudObject) Write(ctx context.Context, owner OwnerMetadata, over *Objec
 	source := &dataReader{Reader: contextReader{ctx, data}}
 	object := newObject{key: o.key, owner: owner, over: over, data: source, partBytes: partSize(data)}
 	err := o.do(ctx, "write", o.key, func(client cloudClient) error { return client.write(ctx, object) })
-	if !errors.Is(err, ErrExists) {
+	if !errors.Is(err, errPrecondition) {
 		return cmp.Or(source.err, err)
 	}
-	now, err := o.Stat(ctx)
-	return cmp.Or(err, conflict(o, now, owner))
+	now, statErr := o.Stat(ctx)
+	if statErr == nil && errors.Is(err, ErrDenied) && sameContent(now, over) {
+		return err
+	}
+	return cmp.Or(statErr, conflict(o, now, owner))
 }
 
 func (o cloudObject) Read(ctx context.Context) (io.ReadCloser, error) {

@@ -10,7 +10,11 @@ import (
 )
 
 // ErrExists: an object with this name exists, and was left unchanged. An earlier request whose response was lost may have stored it.
+// Only Folder.Put returns it, and only after it has seen the object.
 var ErrExists = errors.New("an object with this name exists")
+
+// errPrecondition: the store has refused the condition of a request. That does not prove that the object exists, or has changed.
+var errPrecondition = errors.New("a precondition has failed")
 
 // Folder holds the objects under a prefix in a bucket. Names are relative to the prefix, and may contain slashes.
 type Folder interface {

@@ -111,6 +111,11 @@ func (l *googleTokenSource) Token() (*oauth2.Token, error) {
 	}
 }
 
+const codeGoogle412 = "PreconditionFailed"
+
+// errGoogle412 is a denial unless the object shows a conflict, because Google also refuses a workload identity with status 412.
+var errGoogle412 = fmt.Errorf("%w: %w (a workload identity needs a bucket with uniform bucket-level access)", ErrDenied, errPrecondition)
+
 func (google) statusOf(err error) (int, string) {
 	response := new(googleapi.Error)
 	switch {
@@ -121,7 +126,7 @@ func (google) statusOf(err error) (int, string) {
 	case !errors.As(err, &response):
 		return 0, ""
 	case response.Code == http.StatusPreconditionFailed:
-		return response.Code, "ConditionNotMet"
+		return response.Code, codeGoogle412
 	case len(response.Errors) > 0:
 		return response.Code, response.Errors[0].Reason
 	}

@@ -85,7 +85,7 @@ func (f folder) Put(ctx context.Context, name string, data []byte) error {
 	switch stored, err := object.Stat(ctx); {
 	case stored != nil:
 		return fmt.Errorf("write %s: %w", object.URI(), ErrExists)
-	case !errors.Is(writeErr, ErrExists) && !errors.Is(writeErr, ErrNotFound):
+	case errors.Is(writeErr, ErrDenied), !errors.Is(writeErr, errPrecondition) && !errors.Is(writeErr, ErrNotFound):
 		return writeErr
 	case err != nil:
 		return last.explain(err)

@@ -193,7 +193,13 @@ func withCRC(write func(crc bool) error) error {
 func mightBeCRCRefusal(err error) bool {
 	response := minio.ToErrorResponse(err)
 	isBadRequest := response.StatusCode == http.StatusBadRequest && response.Code != "BadDigest"
-	return response.Code == "NotImplemented" || isBadRequest
+	return isNotImplemented(err) || isBadRequest
+}
+
+// isNotImplemented reports whether the store lacks a feature of the request. Some stores have their own code for status 501.
+func isNotImplemented(err error) bool {
+	response := minio.ToErrorResponse(err)
+	return response.StatusCode == http.StatusNotImplemented || response.Code == "NotImplemented"
 }
 
 // writeIfUnchanged calls write only if the store still holds the object to replace (over), or no object if over is nil. It checks that just
@@ -235,7 +241,7 @@ func (b *S3Object) lacksConditions(ctx context.Context, over *ObjectInfo, writeE
 		now, err := b.Stat(ctx)
 		return err == nil && sameContent(now, over)
 	}
-	return errorCode(writeErr) == "NotImplemented"
+	return isNotImplemented(writeErr)
 }
 
 // codeNoUpload is the error code for an upload that was completed or aborted.

@@ -36,7 +36,7 @@ func (b *S3Object) put(ctx context.Context, key string, data []byte) error {
 		return b.putObject(ctx, OwnerMetadata{}, data, b.options())
 	})
 	if errorCode(err) == "PreconditionFailed" {
-		return fmt.Errorf("write %s: %w", b.URI(), ErrExists)
+		return fmt.Errorf("write %s: %w", b.URI(), errPrecondition)
 	}
 	return b.storeError(ctx, "write", err)
 }
@@ -58,7 +58,7 @@ func (b *S3Object) scan(ctx context.Context, l Listing, found func(Object) bool)
 	isRefused := err != nil && !began && !isOverloaded(err) && !isUnavailable(err)
 	isDenied := errors.Is(errorKind(minio.ToErrorResponse(err)), ErrDenied)
 	if l.Hidden && isRefused && (!l.NeedsHidden || !isDenied) {
-		b.unsupported.versions.Store(errorCode(err) == "NotImplemented") // a permission may still be granted
+		b.unsupported.versions.Store(isNotImplemented(err)) // a permission may still be granted
 		l.Hidden = false
 		err = b.scanOnce(ctx, l, found)
 	}
