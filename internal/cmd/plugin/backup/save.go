@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -31,6 +29,8 @@ func saveCommand(s *cli.Session) *cobra.Command {
 port forwarding of the API server. The command verifies etcd's checksum, and the file appears only when it is
 complete. You can restore it with "etcdutl snapshot restore".
 
+FILE may be a pipe, or "-" for stdout. The data then arrives before it is verified, so check the exit code.
+
 If the connection is too slow for the cluster's write rate, the command aborts before the member's database
 reaches its quota.
 
@@ -38,7 +38,8 @@ With --member, the data comes from that member, even without a quorum. It may th
 passwords only with a quorum, so this does not work with password authentication.
 
 The file contains all keys and values unencrypted. Only you can read it.`,
-		Example:     `  kubectl etcd snapshot save demo demo.db`,
+		Example: `  kubectl etcd snapshot save demo demo.db
+  set -o pipefail; kubectl etcd snapshot save demo - | gzip > demo.db.gz`,
 		Annotations: cli.RequiresPermissions(cli.ReadPermissions),
 		Args:        cobra.ExactArgs(2),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
@@ -54,9 +55,6 @@ The file contains all keys and values unencrypted. Only you can read it.`,
 			}
 			obs, err := s.NewObserver()
 			if err != nil {
-				return err
-			}
-			if err := checkOverwrite(args[1], force); err != nil {
 				return err
 			}
 			o, err := obs.Observe(cmd.Context(), key)
@@ -75,16 +73,6 @@ The file contains all keys and values unencrypted. Only you can read it.`,
 	return cmd
 }
 
-// checkOverwrite returns an error if the file exists and must not be overwritten.
-func checkOverwrite(file string, force bool) error {
-	if _, err := os.Lstat(file); err == nil && !force {
-		return fmt.Errorf("%s already exists: use another name, or add --force", file)
-	} else if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("check whether the file exists: %w", err)
-	}
-	return nil
-}
-
 // saveFromMember saves the data of a member that responds, whether it is healthy or not.
 func saveFromMember(ctx context.Context, s *cli.Session, o *remote.Observation, name, file string, force bool) error {
 	m := o.State.Find(name)
@@ -101,9 +89,6 @@ func saveFromMember(ctx context.Context, s *cli.Session, o *remote.Observation, 
 
 // saveFromPod saves the data of the member in --pod.
 func saveFromPod(ctx context.Context, m *cli.Target, file string, force bool) error {
-	if err := checkOverwrite(file, force); err != nil {
-		return err
-	}
 	o, err := m.Find(ctx, nil)
 	if err != nil {
 		return err
@@ -122,6 +107,14 @@ func SaveToFile(ctx context.Context, s *cli.Session, o *remote.Observation, from
 	}
 	ctx, abort := context.WithCancelCause(ctx) // closes the stream
 	defer abort(nil)
+	to, err := s.CreateFile(ctx, file, force)
+	if errors.Is(err, cli.ErrFileExists) {
+		return fmt.Errorf("%w, or add --force", err)
+	}
+	if err != nil {
+		return err
+	}
+	defer to.Close()
 	marks := o.State.Marks()
 	from, _ = inventory.BestOf(marks, from, func(m *observe.Member) string { return m.Object.Name })
 	var refusals []error
@@ -135,7 +128,7 @@ func SaveToFile(ctx context.Context, s *cli.Session, o *remote.Observation, from
 			_, _ = fmt.Fprintf(s.ErrOut, "Warning: %s may have wrong values: %s.\n", m.Object.Name, why)
 		}
 		go watchFreeSpace(ctx, s, m, quotaOf(o, m.Object.Name), abort)
-		return writeFile(ctx, s, m.Object.Name, data, size, file, force)
+		return writeFile(ctx, s, m.Object.Name, data, size, file, to)
 	}
 	return errors.Join(refusals...)
 }
@@ -143,18 +136,10 @@ func SaveToFile(ctx context.Context, s *cli.Session, o *remote.Observation, from
 // redrawInterval is the shortest time between two updates of the progress bar.
 const redrawInterval = 100 * time.Millisecond
 
-// writeFile writes a stream to a temporary file, and renames the file when it is complete.
-func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reader, size int64, file string, force bool) (err error) {
-	partial, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*.tmp") // readable by its owner only
-	if err != nil {
-		return fmt.Errorf("create the file: %w", err)
-	}
-	defer func() {
-		_ = partial.Close()
-		_ = os.Remove(partial.Name()) // does nothing after the file was renamed
-	}()
+// writeFile copies a stream, and commits the file if the checksum matches.
+func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reader, size int64, file string, to *cli.OutputFile) error {
 	line, begun := ui.NewProgress(s.ErrOut), s.Clock.Now()
-	writer := &progressWriter{to: partial}
+	writer := &progressWriter{to: to}
 	drawn := time.Time{}
 	writer.report = func(done int64) {
 		if now := s.Clock.Now(); now.Sub(drawn) >= redrawInterval {
@@ -168,21 +153,15 @@ func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reade
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case errors.Is(err, checksum.ErrMismatch):
-		return fmt.Errorf("stream from %s: the data does not match its checksum, so no file was written", member)
+		return fmt.Errorf("stream from %s: the data does not match its checksum, so the snapshot was not saved", member)
 	case err != nil:
 		return fmt.Errorf("stream from %s: %w", member, err)
 	}
-	if err := errors.Join(partial.Sync(), partial.Close()); err != nil {
-		return fmt.Errorf("write the file: %w", err)
-	}
-	if err := checkOverwrite(file, force); err != nil {
+	if err := to.Commit(); err != nil {
 		return err
 	}
-	if err := os.Rename(partial.Name(), file); err != nil {
-		return fmt.Errorf("rename the file: %w", err)
-	}
 	took := s.Clock.Since(begun)
-	_, err = fmt.Fprintf(s.Out, "%s: %s from %s in %s (%s), checksum verified\nsha256:%s\n", file, bytesize.Format(size), member,
+	_, err = fmt.Fprintf(to.Messages, "%s: %s from %s in %s (%s), checksum verified\nsha256:%s\n", file, bytesize.Format(size), member,
 		ui.Duration(took), ui.Rate(size, took), sum)
 	return err
 }

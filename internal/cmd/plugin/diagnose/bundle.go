@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -177,7 +176,7 @@ func (b *bundle) collectLog(ctx context.Context, pod *corev1.Pod, container stri
 }
 
 // save writes the archive.
-func (b *bundle) save(file string) error {
+func (b *bundle) save(file string, to *cli.OutputFile) error {
 	var archive bytes.Buffer
 	zipped := gzip.NewWriter(&archive)
 	all := tar.NewWriter(zipped)
@@ -196,10 +195,13 @@ func (b *bundle) save(file string) error {
 			return fmt.Errorf("finish the archive: %w", err)
 		}
 	}
-	if err := os.WriteFile(file, archive.Bytes(), 0o600); err != nil {
+	if _, err := to.Write(archive.Bytes()); err != nil {
 		return fmt.Errorf("write the archive: %w", err)
 	}
-	_, err := fmt.Fprintf(b.Out, "%s (%s) contains:\n\n%s\nReview it before sharing: it contains names and addresses.\n", file,
+	if err := to.Commit(); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(to.Messages, "%s (%s) contains:\n\n%s\nReview it before sharing: it contains names and addresses.\n", file,
 		bytesize.Format(int64(archive.Len())), b.list())
 	return err
 }

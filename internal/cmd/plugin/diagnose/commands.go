@@ -4,7 +4,6 @@ package diagnose
 import (
 	"cmp"
 	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -75,16 +74,18 @@ Its README.txt lists the contents. Review it before sharing.`,
 				return err
 			}
 			file = cmp.Or(file, fmt.Sprintf("%s-support-%s.tar.gz", key.Name, s.Clock.Now().UTC().Format("20060102-150405")))
-			if _, err := os.Lstat(file); err == nil {
-				return fmt.Errorf("%s already exists: use another name", file)
+			to, err := s.CreateFile(cmd.Context(), file, false)
+			if err != nil {
+				return err
 			}
+			defer to.Close()
 			b := &bundle{Session: s, key: key}
 			if err := b.collect(cmd.Context()); err != nil {
 				return err
 			}
-			return b.save(file)
+			return b.save(file, to)
 		},
 	}
-	cmd.Flags().StringVarP(&file, "file", "f", "", "Name of the file (default CLUSTER-support-<date>-<time>.tar.gz)")
+	cmd.Flags().StringVarP(&file, "file", "f", "", `Name of the file, or "-" for stdout (default CLUSTER-support-<date>-<time>.tar.gz)`)
 	return cmd
 }
