@@ -5,8 +5,8 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"net"
+	"sync/atomic"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
@@ -92,10 +92,12 @@ func endless(stream grpc.ServerStream) (err error) {
 	return err
 }
 
+var portsUsed atomic.Int64
+
 // newMembers have other names and URLs each time. Only the impostor keeps its peer URL, so that it is asked again.
 func newMembers(host string) (members []*pb.Member) {
 	for id := range uint64(3) {
-		port := 10_000 + rand.IntN(50_000) //nolint:gosec // any port will do
+		port := 10_000 + portsUsed.Add(1)%50_000
 		urls := []string{fmt.Sprintf("http://%s:%d", host, port)}
 		members = append(members, &pb.Member{ID: id + 1, Name: fmt.Sprint("old-", port), PeerURLs: urls, ClientURLs: urls})
 	}
