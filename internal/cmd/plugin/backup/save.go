@@ -37,9 +37,9 @@ reaches its quota.
 With --member, the data comes from that member, even without a quorum. It may then lack acknowledged writes. etcd checks
 passwords only with a quorum, so this does not work with password authentication.
 
-The file contains all keys and values unencrypted. Only you can read it.`,
+The file contains all keys and values unencrypted. Only you can read it, unless your shell creates it.`,
 		Example: `  kubectl etcd snapshot save demo demo.db
-  set -o pipefail; kubectl etcd snapshot save demo - | gzip > demo.db.gz`,
+  (umask 077; set -o pipefail; kubectl etcd snapshot save demo - | gzip > demo.db.gz)`,
 		Annotations: cli.RequiresPermissions(cli.ReadPermissions),
 		Args:        cobra.ExactArgs(2),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
