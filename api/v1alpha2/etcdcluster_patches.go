@@ -3,6 +3,7 @@ package v1alpha2
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // AnnotationSkipPatches on an EtcdCluster lists versions, separated by commas, that updateStrategy.patches neither chooses nor keeps.
+// The list stays in force if the annotation is removed. An empty value clears it.
 const AnnotationSkipPatches = "etcd-operator.cozystack.io/skip-patches"
 
 // PatchSchedule defines when a cluster gets the newest patch of its minor version.

@@ -196,6 +196,10 @@ type EtcdClusterStatus struct {
 	// +optional
 	Rollout *RolloutStatus `json:"rollout,omitempty"`
 
+	// Requests are what annotations have asked for.
+	// +optional
+	Requests *RecordedRequests `json:"requests,omitempty"`
+
 	// Patches is the state of updateStrategy.patches.
 	// +optional
 	Patches *PatchStatus `json:"patches,omitempty"`

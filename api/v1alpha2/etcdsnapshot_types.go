@@ -18,6 +18,7 @@ import (
 // +kubebuilder:printcolumn:name="Size",type=integer,JSONPath=`.status.artifact.sizeBytes`
 // +kubebuilder:printcolumn:name="Revision",type=integer,JSONPath=`.status.artifact.revision`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:printcolumn:name="Unavailable",type=string,JSONPath=`.status.conditions[?(@.type=="Unavailable")].reason`
 // +kubebuilder:printcolumn:name="URI",type=string,priority=1,JSONPath=`.status.artifact.uri`
 // +kubebuilder:printcolumn:name="Message",type=string,priority=1,JSONPath=`.status.conditions[?(@.type=="Ready")].message`
 type EtcdSnapshot struct {
@@ -190,6 +191,7 @@ type EtcdSnapshotStatus struct {
 	//
 	//   - Complete, Failed: the snapshot has ended.
 	//   - Drilling: a verification is running, or waits to begin.
+	//   - Unavailable: the store no longer has the snapshot, or does not give it back.
 	//   - Verified: the result of verifications. True if the restored data matched, False if it did not. A later
 	//     verification that cannot be completed does not change it.
 	//

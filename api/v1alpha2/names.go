@@ -130,6 +130,8 @@ const (
 	ConditionSmallVolume = "SmallVolume"
 	// ConditionWriteSizeLimited is True when the memory limit is too low for a Raft log of the largest writes that etcd accepts.
 	ConditionWriteSizeLimited = "WriteSizeLimited"
+	// ConditionWriteRefused is True while Kubernetes keeps refusing a write of the operator for this cluster.
+	ConditionWriteRefused = "WriteRefused"
 	// ConditionAtRisk is True while checks of "kubectl etcd doctor" warn about the cluster. Its message has their names.
 	ConditionAtRisk = "AtRisk"
 	// ConditionUpgradeReady is present while the spec requests another minor version of etcd. It is True when all checks

@@ -45,6 +45,8 @@ const (
 	// ConditionVerified is the result of verifications of the stored snapshot. A verification that cannot be completed
 	// does not change it.
 	ConditionVerified = "Verified"
+	// ConditionUnavailable is present while the store does not give the snapshot back: it is gone, cold, or may not be read.
+	ConditionUnavailable = "Unavailable"
 	// ConditionDrilling is present while a verification is running, or waits to begin.
 	ConditionDrilling = "Drilling"
 	// ConditionQueued is present while an attempt to save waits for a concurrency slot. That time does not count towards the deadline.

@@ -90,6 +90,28 @@ type S3Location struct {
 	//
 	// +optional
 	ForcePathStyle bool `json:"forcePathStyle,omitempty"`
+
+	// ServerSideEncryption is requested for each upload. Unset means the default of the bucket.
+	//
+	// +optional
+	ServerSideEncryption S3Encryption `json:"serverSideEncryption,omitzero"`
+}
+
+// S3Encryption is how the store encrypts an object.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.kmsKeyID) || self.algorithm != 'AES256'",message="kmsKeyID needs the algorithm aws:kms"
+type S3Encryption struct {
+	// Algorithm is AES256 for keys of the store, or aws:kms.
+	//
+	// +kubebuilder:validation:Enum=AES256;"aws:kms";"aws:kms:dsse"
+	Algorithm string `json:"algorithm"`
+
+	// KMSKeyID is the ID or ARN of the key. Unset means the store's default.
+	//
+	// +kubebuilder:validation:MaxLength=2048
+	// +kubebuilder:validation:Pattern=`^[!-~]+$`
+	// +optional
+	KMSKeyID string `json:"kmsKeyID,omitempty"`
 }
 
 // PVCLocation is a location on a PersistentVolumeClaim in the same namespace.

@@ -56,6 +56,8 @@ var clusters = []Reason{
 		"[Start with the data of one of them](../operations/velero.md#volumes-from-a-backup), or start empty with the command in the message."},
 	{ObjectUnreadable, "The operator cannot decode a field of this object, and ignores the object. This can affect any resource.",
 		"Correct or remove the field that the message names."},
+	{WriteRefused, "Kubernetes has refused a write of the operator for 20 seconds or more.",
+		"Correct the quota, policy, webhook or permission that the message names."},
 	{ObjectRefused, "Kubernetes refuses an object that the cluster needs, for example because of a quota or a policy.",
 		"Correct the cause that the message quotes."},
 
@@ -334,6 +336,8 @@ var clusters = []Reason{
 
 	// Versions.
 	{VersionRefused, "The cluster cannot change to `spec.version` in one step.", "Set the version that the message names."},
+	{DowngradeNotAllowed, "`spec.version` has an older minor version than the members, as after a rollback of a release. They keep theirs.",
+		"Set `spec.version` to the members' version, or [allow the downgrade](../operations/upgrading.md#downgrade)."},
 	{PreflightFailed, "The version changes once all checks pass.",
 		"See `status.rollout.checks`, or run `kubectl etcd upgrade` with `--dry-run`."},
 	{Ready, "All checks pass, and the version can change.", ""},

@@ -1070,6 +1070,32 @@ spec:
                                 maxLength: 63
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
+                              serverSideEncryption:
+                                description: ServerSideEncryption is requested for
+                                  each upload. Unset means the default of the bucket.
+                                properties:
+                                  algorithm:
+                                    description: Algorithm is AES256 for keys of the
+                                      store, or aws:kms.
+                                    enum:
+                                    - AES256
+                                    - aws:kms
+                                    - aws:kms:dsse
+                                    type: string
+                                  kmsKeyID:
+                                    description: KMSKeyID is the ID or ARN of the
+                                      key. Unset means the store's default.
+                                    maxLength: 2048
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                required:
+                                - algorithm
+                                type: object
+                                x-kubernetes-validations:
+                                - message: kmsKeyID needs the algorithm aws:kms
+                                  optionalOldSelf: true
+                                  rule: (!has(self.kmsKeyID) || self.algorithm !=
+                                    'AES256') || oldSelf.hasValue() && self == oldSelf.value()
                               serviceAccountName:
                                 description: 'ServiceAccountName is the ServiceAccount
                                   of the Pods that access the store. Only its identity
@@ -1374,12 +1400,14 @@ spec:
                 - message: extraArgs has a flag that endangers the data or can lock
                     members out, such as force-new-cluster, unsafe-no-fsync or tls-max-version
                   optionalOldSelf: true
-                  rule: (self.all(f, !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
+                  rule: (self.all(f, f == 'experimental-initial-corrupt-check' &&
+                    self[f] == 'true' || !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: 'extraArgs has a flag that has a field in spec.options:
                     use that field'
                   optionalOldSelf: true
-                  rule: (self.all(f, !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
+                  rule: (self.all(f, f == 'log-level' && self[f] in ['debug', 'info',
+                    'warn', 'error'] || !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: 'feature-gates must not name CompactHashCheck, InitialCorruptCheck,
                     AllAlpha or AllBeta: the operator manages the checks of the data'
@@ -2359,6 +2387,32 @@ spec:
                             maxLength: 63
                             pattern: ^[A-Za-z0-9._-]*$
                             type: string
+                          serverSideEncryption:
+                            description: ServerSideEncryption is requested for each
+                              upload. Unset means the default of the bucket.
+                            properties:
+                              algorithm:
+                                description: Algorithm is AES256 for keys of the store,
+                                  or aws:kms.
+                                enum:
+                                - AES256
+                                - aws:kms
+                                - aws:kms:dsse
+                                type: string
+                              kmsKeyID:
+                                description: KMSKeyID is the ID or ARN of the key.
+                                  Unset means the store's default.
+                                maxLength: 2048
+                                pattern: ^[!-~]+$
+                                type: string
+                            required:
+                            - algorithm
+                            type: object
+                            x-kubernetes-validations:
+                            - message: kmsKeyID needs the algorithm aws:kms
+                              optionalOldSelf: true
+                              rule: (!has(self.kmsKeyID) || self.algorithm != 'AES256')
+                                || oldSelf.hasValue() && self == oldSelf.value()
                           serviceAccountName:
                             description: 'ServiceAccountName is the ServiceAccount
                               of the Pods that access the store. Only its identity
@@ -4090,6 +4144,27 @@ spec:
                                 maxLength: 63
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
+                              serverSideEncryption:
+                                description: ServerSideEncryption is requested for
+                                  each upload. Unset means the default of the bucket.
+                                properties:
+                                  algorithm:
+                                    description: Algorithm is AES256 for keys of the
+                                      store, or aws:kms.
+                                    enum:
+                                    - AES256
+                                    - aws:kms
+                                    - aws:kms:dsse
+                                    type: string
+                                  kmsKeyID:
+                                    description: KMSKeyID is the ID or ARN of the
+                                      key. Unset means the store's default.
+                                    maxLength: 2048
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                required:
+                                - algorithm
+                                type: object
                               serviceAccountName:
                                 description: 'ServiceAccountName is the ServiceAccount
                                   of the Pods that access the store. Only its identity
@@ -5073,6 +5148,21 @@ spec:
                                 maxLength: 63
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
+                              serverSideEncryption:
+                                properties:
+                                  algorithm:
+                                    enum:
+                                    - AES256
+                                    - aws:kms
+                                    - aws:kms:dsse
+                                    type: string
+                                  kmsKeyID:
+                                    maxLength: 2048
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                required:
+                                - algorithm
+                                type: object
                               serviceAccountName:
                                 type: string
                             required:
@@ -5305,6 +5395,21 @@ spec:
                                 maxLength: 63
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
+                              serverSideEncryption:
+                                properties:
+                                  algorithm:
+                                    enum:
+                                    - AES256
+                                    - aws:kms
+                                    - aws:kms:dsse
+                                    type: string
+                                  kmsKeyID:
+                                    maxLength: 2048
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                required:
+                                - algorithm
+                                type: object
                               serviceAccountName:
                                 type: string
                             required:
@@ -5496,6 +5601,31 @@ spec:
                   - time
                   type: object
                 type: array
+              requests:
+                description: Requests are what annotations have asked for.
+                properties:
+                  downgrade:
+                    description: Downgrade is the minor version that members may go
+                      back to, until the spec asks for another one.
+                    type: string
+                  restartedAt:
+                    description: RestartedAt is a restart that is not finished.
+                    type: string
+                  skippedPatches:
+                    description: SkippedPatches is the last value of the annotation
+                      skip-patches.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  usedConsents:
+                    description: UsedConsents are the values that the annotation allow-downgrade
+                      has had.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
               restoredFrom:
                 description: RestoredFrom is the point of an archive, or the snapshot,
                   from which the current cluster ID began.
@@ -7301,16 +7431,16 @@ spec:
             before 3.5.32: set version to 3.5.37'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
             == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$'')
-            || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
-            oldSelf.status.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$'')
+            || oldSelf.status.?version.orValue(''none'').startsWith(''3.6.'') || (has(oldSelf.status.version)
+            && oldSelf.status.version.size() > 0 ? oldSelf.status.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$'')
             : has(oldSelf.spec.version) && oldSelf.spec.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$''))'
         - message: 'version: a running cluster cannot change to a patch of etcd 3.6
             before 3.6.11: set version to 3.6.18'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
             == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches(''^3[.]6[.]([0-9]|10)$'')
-            || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
-            oldSelf.status.version.matches(''^3[.]6[.]([0-9]|10)$'') : has(oldSelf.spec.version)
-            && oldSelf.spec.version.matches(''^3[.]6[.]([0-9]|10)$''))'
+            || oldSelf.status.?version.orValue(''none'').startsWith(''3.7.'') || (has(oldSelf.status.version)
+            && oldSelf.status.version.size() > 0 ? oldSelf.status.version.matches(''^3[.]6[.]([0-9]|10)$'')
+            : has(oldSelf.spec.version) && oldSelf.spec.version.matches(''^3[.]6[.]([0-9]|10)$''))'
         - message: 'version: a running cluster cannot change to a patch of etcd 3.7
             before 3.7.2: set version to 3.7.5'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
@@ -7318,18 +7448,6 @@ spec:
             || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
             oldSelf.status.version.matches(''^3[.]7[.][01]$'') : has(oldSelf.spec.version)
             && oldSelf.spec.version.matches(''^3[.]7[.][01]$''))'
-        - message: 'version: an in-memory cluster cannot be downgraded, because no
-            member can join during a downgrade of etcd: change storage.medium to ""
-            first'
-          rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
-            == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !(has(self.spec.storage.medium)
-            && self.spec.storage.medium == ''Memory'' && (self.spec.version.startsWith(''3.5.'')
-            && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
-            oldSelf.status.version.startsWith(''3.6.'') : has(oldSelf.spec.version)
-            && oldSelf.spec.version.startsWith(''3.6.'')) || self.spec.version.startsWith(''3.6.'')
-            && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
-            oldSelf.status.version.startsWith(''3.7.'') : has(oldSelf.spec.version)
-            && oldSelf.spec.version.startsWith(''3.7.''))))'
         - fieldPath: .spec.join
           message: join can be set only at creation, and removed only once status.join.reached
             is Own or status.quorumLoss is set. To abort while etcd is available,

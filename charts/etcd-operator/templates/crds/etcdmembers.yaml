@@ -1254,12 +1254,14 @@ spec:
                 - message: extraArgs has a flag that endangers the data or can lock
                     members out, such as force-new-cluster, unsafe-no-fsync or tls-max-version
                   optionalOldSelf: true
-                  rule: (self.all(f, !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
+                  rule: (self.all(f, f == 'experimental-initial-corrupt-check' &&
+                    self[f] == 'true' || !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: 'extraArgs has a flag that has a field in spec.options:
                     use that field'
                   optionalOldSelf: true
-                  rule: (self.all(f, !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
+                  rule: (self.all(f, f == 'log-level' && self[f] in ['debug', 'info',
+                    'warn', 'error'] || !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: 'feature-gates must not name CompactHashCheck, InitialCorruptCheck,
                     AllAlpha or AllBeta: the operator manages the checks of the data'
@@ -2083,6 +2085,32 @@ spec:
                             maxLength: 63
                             pattern: ^[A-Za-z0-9._-]*$
                             type: string
+                          serverSideEncryption:
+                            description: ServerSideEncryption is requested for each
+                              upload. Unset means the default of the bucket.
+                            properties:
+                              algorithm:
+                                description: Algorithm is AES256 for keys of the store,
+                                  or aws:kms.
+                                enum:
+                                - AES256
+                                - aws:kms
+                                - aws:kms:dsse
+                                type: string
+                              kmsKeyID:
+                                description: KMSKeyID is the ID or ARN of the key.
+                                  Unset means the store's default.
+                                maxLength: 2048
+                                pattern: ^[!-~]+$
+                                type: string
+                            required:
+                            - algorithm
+                            type: object
+                            x-kubernetes-validations:
+                            - message: kmsKeyID needs the algorithm aws:kms
+                              optionalOldSelf: true
+                              rule: (!has(self.kmsKeyID) || self.algorithm != 'AES256')
+                                || oldSelf.hasValue() && self == oldSelf.value()
                           serviceAccountName:
                             description: 'ServiceAccountName is the ServiceAccount
                               of the Pods that access the store. Only its identity

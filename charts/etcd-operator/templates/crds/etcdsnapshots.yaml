@@ -43,6 +43,9 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=="Unavailable")].reason
+      name: Unavailable
+      type: string
     - jsonPath: .status.artifact.uri
       name: URI
       priority: 1
@@ -405,6 +408,32 @@ spec:
                         maxLength: 63
                         pattern: ^[A-Za-z0-9._-]*$
                         type: string
+                      serverSideEncryption:
+                        description: ServerSideEncryption is requested for each upload.
+                          Unset means the default of the bucket.
+                        properties:
+                          algorithm:
+                            description: Algorithm is AES256 for keys of the store,
+                              or aws:kms.
+                            enum:
+                            - AES256
+                            - aws:kms
+                            - aws:kms:dsse
+                            type: string
+                          kmsKeyID:
+                            description: KMSKeyID is the ID or ARN of the key. Unset
+                              means the store's default.
+                            maxLength: 2048
+                            pattern: ^[!-~]+$
+                            type: string
+                        required:
+                        - algorithm
+                        type: object
+                        x-kubernetes-validations:
+                        - message: kmsKeyID needs the algorithm aws:kms
+                          optionalOldSelf: true
+                          rule: (!has(self.kmsKeyID) || self.algorithm != 'AES256')
+                            || oldSelf.hasValue() && self == oldSelf.value()
                       serviceAccountName:
                         description: 'ServiceAccountName is the ServiceAccount of
                           the Pods that access the store. Only its identity in the
@@ -609,6 +638,7 @@ spec:
 
                     - Complete, Failed: the snapshot has ended.
                     - Drilling: a verification is running, or waits to begin.
+                    - Unavailable: the store no longer has the snapshot, or does not give it back.
                     - Verified: the result of verifications. True if the restored data matched, False if it did not. A later verification that cannot be completed does not change it.
                 items:
                   description: Condition contains details for one aspect of the current
