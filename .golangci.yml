@@ -201,9 +201,10 @@ linters:
             - {pkg: go.etcd.io/etcd, desc: "only internal/etcd talks to etcd, and only memberdata and database read its files"}
         launcher:
           list-mode: strict
-          files: ["**/internal/launcher/*.go", "**/internal/permission/*.go", "**/cmd/etcd-launcher/*.go", "!$test"]
+          files: ["**/internal/launcher/*.go", "**/internal/permission/*.go", "**/internal/etcdflags/*.go", "**/cmd/etcd-launcher/*.go", "!$test"]
           allow:
             - $gostd
+            - github.com/cozystack/etcd-operator/internal/etcdflags
             - github.com/cozystack/etcd-operator/internal/launcher
             - github.com/cozystack/etcd-operator/internal/permission
             - github.com/cozystack/etcd-operator/internal/version

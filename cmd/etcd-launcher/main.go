@@ -71,6 +71,9 @@ func run(args []string) error {
 
 func runStart(args []string) error {
 	o, err := parseArgs(args)
+	if err == nil {
+		err = launcher.DropInjectedVariables(o.install != "")
+	}
 	switch {
 	case err != nil:
 		return err

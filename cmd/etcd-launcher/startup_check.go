@@ -24,5 +24,8 @@ func runStartupCheck(ctx context.Context, args []string) error {
 	if len(r.Command) == 0 || r.URL == "" || r.Version == "" {
 		return errors.New("rehearse needs --url, --version and a command after --")
 	}
+	if err := launcher.DropInjectedVariables(false); err != nil {
+		return err
+	}
 	return r.Run(ctx)
 }

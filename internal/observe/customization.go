@@ -13,7 +13,7 @@ func (s *State) limitCustomization(allowed bool) {
 	s.allowsCustomization = allowed
 	if reason, message := resource.CustomizationObstacle(s.Cluster, s.Cluster.Spec.Customization, allowed); reason != "" {
 		s.ignored = plan.Condition{Holds: true, Reason: reason, Message: message}
-		s.Cluster.Spec.Customization = resource.RecordedCustomization(s.Cluster)
+		resource.RevertCustomization(s.Cluster)
 	}
 }
 

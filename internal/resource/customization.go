@@ -2,6 +2,7 @@ package resource
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdflags"
 )
 
 // annotationCustomization identifies the custom image, flags and variables that a member's Pod was created with, if it has any.
@@ -46,7 +48,7 @@ func CustomizationObstacle(c *v1alpha2.EtcdCluster, desired v1alpha2.Customizati
 
 // addedFields names the fields in which desired adds or changes a value.
 func addedFields(current, desired v1alpha2.Customization) (fields []string) {
-	newFlags := maps.Clone(desired.ExtraArgs)
+	newFlags := withoutTranslated(desired.ExtraArgs)
 	maps.DeleteFunc(newFlags, func(name, value string) bool {
 		old, ok := current.ExtraArgs[name]
 		return ok && old == value
@@ -95,9 +97,9 @@ var isVersion = regexp.MustCompile(`^[0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9}$`).Match
 
 // withExtraArgs adds the users' flags to the operator's flags. Feature gates are merged into one flag.
 func withExtraArgs(flags []string, extra map[string]string) []string {
-	for _, name := range slices.Sorted(maps.Keys(extra)) {
+	for _, name := range slices.Sorted(maps.Keys(withoutTranslated(extra))) {
 		flag, value := "--"+name+"=", escapeVariables(extra[name])
-		if i := slices.IndexFunc(flags, func(f string) bool { return strings.HasPrefix(f, flag) }); i >= 0 && name == featureGates {
+		if i := slices.IndexFunc(flags, func(f string) bool { return strings.HasPrefix(f, flag) }); i >= 0 && name == etcdflags.FeatureGates {
 			flags[i] += "," + value
 		} else {
 			flags = append(flags, flag+value)
@@ -115,3 +117,44 @@ func extraEnv(own []v1alpha2.EnvVar) (env []corev1.EnvVar) {
 
 // escapeVariables keeps the kubelet from replacing $(NAME) and $$ in text.
 func escapeVariables(text string) string { return strings.ReplaceAll(text, "$", "$$") }
+
+// firstRefusal describes the first forbidden flag or variable, or returns an empty string.
+func firstRefusal(own v1alpha2.Customization) string {
+	for _, name := range slices.Sorted(maps.Keys(own.ExtraArgs)) {
+		if why := etcdflags.FlagRefusal(name, own.ExtraArgs[name]); why != "" {
+			return fmt.Sprintf("%q in extraArgs %s", name, why)
+		}
+	}
+	for _, v := range own.Env {
+		if why := etcdflags.VariableRefusal(v.Name); why != "" {
+			return fmt.Sprintf("%q in env %s", v.Name, why)
+		}
+	}
+	return ""
+}
+
+// withoutTranslated drops the entries of extraArgs that members do not get as flags.
+func withoutTranslated(args map[string]string) map[string]string {
+	args = maps.Clone(args)
+	if maps.DeleteFunc(args, etcdflags.IsTranslated); len(args) == 0 {
+		return nil
+	}
+	return args
+}
+
+// withLogLevel returns the options of the spec, with the log level from extraArgs unless they have one.
+func withLogLevel(spec *v1alpha2.EtcdClusterSpec) *v1alpha2.EtcdOptions {
+	level := spec.ExtraArgs[etcdflags.LogLevel]
+	if !etcdflags.IsTranslated(etcdflags.LogLevel, level) {
+		return spec.Options
+	}
+	options := cmp.Or(spec.Options.DeepCopy(), &v1alpha2.EtcdOptions{})
+	options.LogLevel = cmp.Or(options.LogLevel, v1alpha2.LogLevel(level))
+	return options
+}
+
+// RevertCustomization gives c its RecordedCustomization. The log level stays, because it needs no permission.
+func RevertCustomization(c *v1alpha2.EtcdCluster) {
+	c.Spec.Options = withLogLevel(&c.Spec)
+	c.Spec.Customization = RecordedCustomization(c)
+}

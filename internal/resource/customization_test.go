@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdflags"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -42,12 +43,12 @@ func TestUsersCannotSetWhatTheOperatorSets(t *testing.T) {
 	for _, c := range []*v1alpha2.EtcdCluster{plainCluster(), fullCluster()} {
 		etcd := resource.Pod(member(c), resource.PodIntent{}).Spec.Containers[0]
 		for _, arg := range etcd.Args[slices.Index(etcd.Args, "--")+2:] {
-			if name, value, _ := strings.Cut(arg[2:], "="); resource.FlagRefusal(name, value) == "" {
+			if name, value, _ := strings.Cut(arg[2:], "="); etcdflags.FlagRefusal(name, value) == "" {
 				t.Errorf("extraArgs can set %s", arg)
 			}
 		}
 		for _, v := range etcd.Env {
-			if resource.VariableRefusal(v.Name) == "" {
+			if etcdflags.VariableRefusal(v.Name) == "" {
 				t.Errorf("env can set %s", v.Name)
 			}
 		}

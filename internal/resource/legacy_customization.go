@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdflags"
 )
 
 // Some builds of version 0.5 have custom images and extraArgs. They need no permission for them, and accept more flags.
@@ -53,7 +54,8 @@ func inheritedCustomization(c *v1alpha2.EtcdCluster) v1alpha2.Customization {
 // withoutRefused drops the flags and variables with which no EtcdMember can be created.
 func withoutRefused(own v1alpha2.Customization) v1alpha2.Customization {
 	own = *own.DeepCopy()
-	maps.DeleteFunc(own.ExtraArgs, func(name, value string) bool { return FlagRefusal(name, value) != "" })
-	own.Env = slices.DeleteFunc(own.Env, func(v v1alpha2.EnvVar) bool { return VariableRefusal(v.Name) != "" })
+	maps.DeleteFunc(own.ExtraArgs, func(name, value string) bool { return etcdflags.FlagRefusal(name, value) != "" })
+	own.ExtraArgs = withoutTranslated(own.ExtraArgs)
+	own.Env = slices.DeleteFunc(own.Env, func(v v1alpha2.EnvVar) bool { return etcdflags.VariableRefusal(v.Name) != "" })
 	return own
 }

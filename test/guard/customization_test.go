@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/etcdflags"
 )
 
 // testdata/flags.txt says for each flag whether extraArgs accepts it. It also has the flags that etcd's help leaves out.
@@ -26,7 +26,7 @@ func TestEveryFlagOfEtcdIsClassified(t *testing.T) {
 		}
 		for _, flag := range flags {
 			line := "accepted " + flag[1]
-			if resource.FlagRefusal(flag[1], "") != "" {
+			if etcdflags.FlagRefusal(flag[1], "") != "" {
 				line = "refused " + flag[1]
 			}
 			if !strings.Contains(string(list), line+"\n") {

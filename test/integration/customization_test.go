@@ -9,7 +9,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/etcdflags"
 )
 
 // The file lists every flag of etcd; test/guard compares it with the real programs.
@@ -26,10 +26,10 @@ func TestTheAPIAndTheOperatorRefuseTheSameFlagsAndVariables(t *testing.T) {
 		}
 	}
 	flag := func(refused bool, name, value string) {
-		expect(refused, fmt.Sprintf("{extraArgs: {%q: %q}}", name, value), resource.FlagRefusal(name, value))
+		expect(refused, fmt.Sprintf("{extraArgs: {%q: %q}}", name, value), etcdflags.FlagRefusal(name, value))
 	}
 	variable := func(refused bool, name string) {
-		expect(refused, fmt.Sprintf("{env: [{name: %q}]}", name), resource.VariableRefusal(name))
+		expect(refused, fmt.Sprintf("{env: [{name: %q}]}", name), etcdflags.VariableRefusal(name))
 	}
 	for line := range strings.Lines(string(list)) {
 		class, name, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -42,6 +42,10 @@ func TestTheAPIAndTheOperatorRefuseTheSameFlagsAndVariables(t *testing.T) {
 	for _, gate := range []string{"CompactHashCheck", "InitialCorruptCheck", "AllAlpha", "AllBeta"} {
 		flag(true, "feature-gates", "LeaseCheckpoint=true, "+gate+" =true")
 	}
+	flag(false, "log-level", "warn")
+	flag(true, "log-level", "panic")
+	flag(false, "experimental-initial-corrupt-check", "true")
+	flag(true, "experimental-initial-corrupt-check", "false")
 	flag(false, "feature-gates", "LeaseCheckpoint=true,StopGRPCServiceOnDefrag=true")
 	for name := range strings.FieldsSeq("PATH GOTRACEBACK POD_IP POD_UID RECORDED_POD_UID MEMBER_ID MEMBER_ROLE ETCDCTL_USER LD_PRELOAD " +
 		"GOFAIL_HTTP ETCD_VERIFY BBOLT_VERIFY HTTP_PROXY https_proxy ETCD_NAME=a") {

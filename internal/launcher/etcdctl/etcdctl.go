@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/cozystack/etcd-operator/internal/etcdflags"
 )
 
 // Name is the program name under which the launcher acts as etcdctl.
@@ -26,6 +28,10 @@ func Exec(given []string) error {
 	command, err := os.ReadFile("/proc/1/cmdline")
 	if err != nil {
 		return fmt.Errorf("read etcd's flags: %w", err)
+	}
+	ofContainer, _ := os.ReadFile("/proc/1/environ") // only its own user may read it
+	for _, name := range injected(os.Environ(), strings.Split(string(ofContainer), "\x00")) {
+		_ = os.Unsetenv(name) // fails only for an invalid name
 	}
 	program, err := nextOnPath(os.Getenv("PATH"))
 	if err != nil {
@@ -49,6 +55,17 @@ func Exec(given []string) error {
 		return fmt.Errorf("start %s: %w", program, err)
 	}
 	return nil
+}
+
+// injected returns the names of the variables that admission has added to the container. Those that the caller has set differ from the
+// container's.
+func injected(own, ofContainer []string) (names []string) {
+	for _, variable := range own {
+		if name, _, _ := strings.Cut(variable, "="); etcdflags.IsInjected(name) && slices.Contains(ofContainer, variable) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // nextOnPath returns the first etcdctl on the path that is not this program.

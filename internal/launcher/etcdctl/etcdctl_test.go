@@ -67,3 +67,12 @@ func TestNextOnPathSkipsTheLauncher(t *testing.T) {
 		t.Errorf("got %q and %v, want %q", got, err, program)
 	}
 }
+
+func TestOnlyTheCallersVariablesReachEtcdctl(t *testing.T) {
+	container := []string{"PATH=/bin", "HTTPS_PROXY=proxy", "ETCDCTL_ENDPOINTS=other", "ETCDCTL_USER=other", "TZ=UTC"}
+	own := append(slices.Clone(container), "ETCDCTL_WRITE_OUT=json")
+	own[3] = "ETCDCTL_USER=mine"
+	if got := injected(own, container); !slices.Equal(got, []string{"HTTPS_PROXY", "ETCDCTL_ENDPOINTS"}) {
+		t.Errorf("dropped %v", got)
+	}
+}

@@ -2,7 +2,9 @@ package store
 
 import (
 	"fmt"
+	"net"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -36,7 +38,19 @@ type podIdentity struct {
 
 // newPodIdentity returns a podIdentity that trusts the system CAs, because the store's CA does not cover the cloud's identity endpoints.
 func newPodIdentity(region string) *podIdentity {
-	return &podIdentity{IAM: credentials.IAM{Client: &http.Client{Timeout: identityTimeout}, Region: region}, pause: identityPause}
+	client := &http.Client{Timeout: identityTimeout, Transport: &http.Transport{Proxy: unlessOnNode(http.ProxyFromEnvironment)}}
+	return &podIdentity{IAM: credentials.IAM{Client: client, Region: region}, pause: identityPause}
+}
+
+// unlessOnNode keeps requests for the node's own services from a proxy, which would see the Pod's token and answer for its own host.
+// They have link-local addresses, or private ones with IPv6.
+func unlessOnNode(proxy func(*http.Request) (*url.URL, error)) func(*http.Request) (*url.URL, error) {
+	return func(r *http.Request) (*url.URL, error) {
+		if ip := net.ParseIP(r.URL.Hostname()); ip.IsLinkLocalUnicast() || ip.IsPrivate() {
+			return nil, nil
+		}
+		return proxy(r)
+	}
 }
 
 // credentials returns the credentials of a location: from the Pod's variables, from the Secret, or from the cloud.
