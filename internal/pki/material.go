@@ -133,6 +133,10 @@ func decodeKey(der []byte) (crypto.Signer, error) {
 		}
 	}
 	if err != nil {
+		if kind := unsupportedKey(der); kind != "" {
+			return nil, fmt.Errorf("%w: the private key %s, which etcd does not support: get a certificate for a key of RSA, Ed25519, or "+
+				"ECDSA with the named curve P-256, P-384 or P-521", ErrUnparsable, kind)
+		}
 		return nil, fmt.Errorf("%w: the private key is neither PKCS #1 nor PKCS #8 nor SEC 1", ErrUnparsable)
 	}
 	switch key := key.(type) {
