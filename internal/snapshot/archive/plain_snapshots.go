@@ -2,14 +2,11 @@ package archive
 
 import (
 	"context"
-	"regexp"
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
-
-// snapshotName matches the names that the operator gives to snapshots.
-var snapshotName = regexp.MustCompile(`^[a-z0-9.-]+\.db(\.zst)?(\.age)?$`)
 
 // snapshotAfter returns the URI of the newest snapshot that is not a base and was uploaded after all objects of p, or "". Such a snapshot
 // means that the archive is outdated. Only the store's timestamps are compared, so node clocks do not matter.
@@ -26,7 +23,7 @@ func (a Archive) snapshotAfter(ctx context.Context, p Plan, all []TimelineSummar
 		if err != nil {
 			return "", err
 		}
-		if o.Modified.After(newest.Modified) && snapshotName.MatchString(o.Name) && !isBase(all, o.Name) {
+		if o.Modified.After(newest.Modified) && task.IsSnapshotName(o.Name) && !isBase(all, o.Name) {
 			newest = o
 		}
 	}

@@ -143,10 +143,10 @@ func (a Archive) ReadBase(ctx context.Context, b Base) (BaseRecord, error) {
 	})
 }
 
-// readTimeline tolerates a missing or damaged record, because the data can still be restored.
+// readTimeline tolerates a missing, cold or damaged record, because the data can still be restored.
 func (a Archive) readTimeline(ctx context.Context, id string) (Timeline, error) {
 	t, err := readRecord(ctx, a, timelineName(id), maxFactsBytes, Timeline.check)
-	if errors.Is(err, store.ErrNotFound) || errors.Is(err, ErrDamaged) {
+	if errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrCold) || errors.Is(err, ErrDamaged) {
 		err = nil
 	}
 	t.ID = id

@@ -1,12 +1,14 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
+	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
 // margin widens the time range of the first listing, to allow for slow snapshots and clock skew. If revisions are still missing, the
@@ -100,7 +102,15 @@ func (a Archive) resolveIn(ctx context.Context, o TimelineSummary, t Target) (Pl
 		p.Behind = o.End.Behind
 	}
 	p.Ended = o.Ended && p.Revision == o.End.Revision
-	return p, nil
+	return p, cmp.Or(store.CheckWarm(ctx, a.Folder, p.Base.Snapshot), a.checkWarm(ctx, p.Segments))
+}
+
+// checkWarm tries only the first segment with a cold storage class, because lifecycle rules move all objects of an age.
+func (a Archive) checkWarm(ctx context.Context, segments []Segment) error {
+	if i := slices.IndexFunc(segments, func(s Segment) bool { return s.MayBeCold }); i >= 0 {
+		return store.CheckWarm(ctx, a.Folder, segments[i].Object)
+	}
+	return nil
 }
 
 // planReadable falls back to an older base if the reader avoids the newest or cannot use it, for example after a downgrade. If there is no

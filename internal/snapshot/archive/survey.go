@@ -21,14 +21,17 @@ type Survey struct {
 	reader    task.Reader
 	bases     []Base                               // all whose snapshots exist
 	artifacts map[string]v1alpha2.SnapshotArtifact // by the name of the record; a damaged record is missing
+	cold      map[string]bool                      // by the name of the record; a base that was not tried is missing
 	hours     map[time.Time]hourSummary
+
+	isColdStale bool
 }
 
 type hourSummary struct {
 	runs             map[encryption.KeyName][]run
 	segments, hidden int
 	bytes            int64
-	isStale          bool
+	isStale, isCold  bool
 }
 
 // Update lists the snapshots, the newest known hour, and the hours that are new or invalidated.
@@ -58,13 +61,15 @@ func (s *Survey) updateWith(ctx context.Context, a Archive, bases []Base) error 
 			return known, nil
 		}
 		segments, err := list(ctx, a.Folder, store.Listing{Prefix: hourFolder(s.Timeline, hour)}, ParseSegment)
-		return summarize(segments), err
+		return summarize(segments, a.checkWarm(ctx, segments) != nil), err
 	})
 	if err != nil {
 		return err
 	}
 	s.reader = a.Reader
 	s.bases = bases
+	s.cold = s.tryCold(ctx, a, bases)
+	s.isColdStale = false
 	s.artifacts = artifacts
 	s.hours = map[time.Time]hourSummary{}
 	for i, hour := range hours {
@@ -80,7 +85,7 @@ func (s *Survey) readArtifacts(ctx context.Context, a Archive, bases []Base) (ma
 			return &known, nil
 		}
 		record, err := a.ReadBase(ctx, b)
-		if errors.Is(err, ErrDamaged) || errors.Is(err, store.ErrNotFound) {
+		if errors.Is(err, ErrDamaged) || errors.Is(err, store.ErrCold) || errors.Is(err, store.ErrNotFound) {
 			return nil, nil
 		}
 		return &record.Artifact, err
@@ -94,8 +99,24 @@ func (s *Survey) readArtifacts(ctx context.Context, a Archive, bases []Base) (ma
 	return artifacts, err
 }
 
-func summarize(segments []Segment) hourSummary {
-	h := hourSummary{runs: map[encryption.KeyName][]run{}, segments: len(segments)}
+// tryCold finds out which bases with a cold storage class cannot be read. It tries each once, until InvalidateAll.
+func (s *Survey) tryCold(ctx context.Context, a Archive, bases []Base) map[string]bool {
+	bases = slices.DeleteFunc(slices.Clone(bases), func(b Base) bool { return !b.Snapshot.MayBeCold })
+	results, _ := inParallel(ctx, bases, func(ctx context.Context, b Base) (bool, error) {
+		if isCold, isTried := s.cold[b.name()]; isTried && !s.isColdStale {
+			return isCold, nil
+		}
+		return store.CheckWarm(ctx, a.Folder, b.Snapshot) != nil, nil
+	})
+	cold := map[string]bool{}
+	for i, b := range bases {
+		cold[b.name()] = results[i]
+	}
+	return cold
+}
+
+func summarize(segments []Segment, isCold bool) hourSummary {
+	h := hourSummary{runs: map[encryption.KeyName][]run{}, segments: len(segments), isCold: isCold}
 	for _, s := range segments {
 		h.runs[s.Key] = append(h.runs[s.Key], run{s.After, s.Point(), s.AfterGap})
 		h.bytes += s.Bytes
@@ -131,16 +152,24 @@ func (s *Survey) ChangeReader(r task.Reader) bool {
 	return differs
 }
 
-// InvalidateAll makes the next Update list all segments again.
-func (s *Survey) InvalidateAll() { s.invalidateFrom(time.Time{}) }
+// InvalidateAll makes the next Update list all segments again, and try the cold snapshots.
+func (s *Survey) InvalidateAll() {
+	s.invalidateFrom(time.Time{})
+	s.isColdStale = true
+}
 
 // HasBase reports whether a stored snapshot is a base.
 func (s *Survey) HasBase(snapshot string) bool {
 	return slices.ContainsFunc(s.bases, func(b Base) bool { return b.Snapshot.Name == snapshot })
 }
 
+const obstacleCold = "some objects are in a cold storage class, and must be restored in the store first"
+
 // obstacle returns why the reader cannot restore from a base, or "".
 func (s *Survey) obstacle(b Base) string {
+	if s.cold[b.name()] {
+		return obstacleCold
+	}
 	artifact, isIntact := s.artifacts[b.name()]
 	if !isIntact || slices.Contains(s.reader.Avoid, b.Snapshot.Name) {
 		return b.Snapshot.Name + " or its record is damaged"
@@ -155,7 +184,7 @@ func (s *Survey) usableBases() []Base {
 func (s *Survey) usableRuns() (all []run) {
 	for _, hour := range s.hours {
 		for key, runs := range hour.runs {
-			if s.reader.CanDecrypt(string(key)) {
+			if s.reader.CanDecrypt(string(key)) && !hour.isCold {
 				all = append(all, runs...)
 			}
 		}
@@ -171,6 +200,9 @@ func (s *Survey) History() History {
 		h.Segments += hour.segments
 		h.Hidden += hour.hidden
 		h.Bytes += hour.bytes
+		if hour.isCold {
+			h.Obstacles = append(h.Obstacles, obstacleCold)
+		}
 		for key := range hour.runs {
 			h.Keys = addKey(h.Keys, key)
 		}

@@ -219,6 +219,7 @@ func objectsOf(blobs []*container.BlobItem, l Listing) (all []Object) {
 			continue
 		}
 		o := Object{Name: valueOf(b.Name), Bytes: valueOf(info.ContentLength), Modified: valueOf(info.LastModified)}
+		o.MayBeCold = valueOf(info.AccessTier) == blob.AccessTierArchive
 		if l.Hidden && !valueOf(b.IsCurrentVersion) {
 			o.HiddenVersion = valueOf(b.VersionID)
 		}

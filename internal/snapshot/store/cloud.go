@@ -115,8 +115,10 @@ func explain(client cloudClient, err error) error {
 var (
 	cloudCodes = map[string]error{
 		"ContainerNotFound": ErrNoBucket, "BucketNotFound": ErrNoBucket,
-		"BlobAlreadyExists": errPrecondition, "ConditionNotMet": errPrecondition, "BlobImmutableDueToPolicy": ErrDenied,
-		codeGoogle412: errGoogle412,
+		"BlobAlreadyExists": errPrecondition, "ConditionNotMet": errPrecondition, codeGoogle412: errGoogle412,
+		"BlobArchived": ErrCold, "BlobBeingRehydrated": ErrCold,
+		"BlobImmutableDueToPolicy": ErrLocked, "BlobImmutableDueToLegalHold": ErrLocked,
+		"retentionPolicyNotMet": ErrLocked, "objectUnderActiveHold": ErrLocked,
 	}
 	cloudStatuses = map[int]error{http.StatusUnauthorized: ErrDenied, http.StatusForbidden: ErrDenied, http.StatusNotFound: ErrNotFound}
 )

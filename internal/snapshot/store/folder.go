@@ -40,6 +40,24 @@ type Object struct {
 	HiddenVersion string
 	// Overwritten is set in a listing with Hidden if the name has further versions. Versions returns them.
 	Overwritten bool
+	// MayBeCold means that its storage class is a cold one in some stores. CheckWarm finds out.
+	MayBeCold bool
+}
+
+// CheckWarm returns ErrCold if an object must be restored in the store before it can be read. The storage class alone does not tell: S3
+// keeps it for a restored object, and other stores serve all classes at once.
+func CheckWarm(ctx context.Context, in Folder, o Object) error {
+	if !o.MayBeCold {
+		return nil
+	}
+	body, err := in.Get(ctx, o)
+	if err == nil {
+		_ = body.Close()
+	}
+	if errors.Is(err, ErrCold) {
+		return err
+	}
+	return nil // the download reports any other failure
 }
 
 // Listing selects objects of a Folder.

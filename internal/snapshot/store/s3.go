@@ -10,12 +10,16 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 	"k8s.io/apimachinery/pkg/util/wait"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
 // S3Object is a handle for one object in an S3-compatible store.
@@ -26,6 +30,7 @@ type S3Object struct {
 	hiddenVersion string       // of a deleted object that is to be read
 	pauses        wait.Backoff // between retries while the store is overloaded or unreachable
 	unsupported   *unsupported
+	encryption    v1alpha2.S3Encryption
 }
 
 var _ ObjectHandle = (*S3Object)(nil)
@@ -168,9 +173,21 @@ func (b *S3Object) writeSmall(ctx context.Context, owner OwnerMetadata, over *Ob
 	return b.writeIfUnchanged(ctx, owner, over, func(options minio.PutObjectOptions) error { return b.putObject(ctx, owner, data, options) })
 }
 
+// headersOf returns the metadata of a new object, and the headers for its encryption. S3 refuses those when an upload is completed.
+func (b *S3Object) headersOf(owner OwnerMetadata) map[string]string {
+	all := metadata(owner)
+	if b.encryption.Algorithm != "" {
+		all[encrypt.SseGenericHeader] = b.encryption.Algorithm
+	}
+	if b.encryption.KMSKeyID != "" {
+		all[encrypt.SseKmsKeyID] = b.encryption.KMSKeyID
+	}
+	return all
+}
+
 func (b *S3Object) putObject(ctx context.Context, owner OwnerMetadata, data []byte, options minio.PutObjectOptions) error {
 	return withCRC(func(crc bool) error {
-		options.UserMetadata = metadata(owner)
+		options.UserMetadata = b.headersOf(owner)
 		if crc {
 			options.UserMetadata[minio.ChecksumCRC32C.Key()] = minio.ChecksumCRC32C.EncodeToString(data)
 		}
@@ -340,9 +357,20 @@ func (b *S3Object) storeError(ctx context.Context, action string, err error) err
 // errClock: the store rejects the time in a request.
 var errClock = errors.New("the clocks of the node and of the store differ")
 
+// lockMessage matches the refusals of a locked object, which have no code of their own in Amazon S3, Ceph and MinIO.
+var lockMessage = regexp.MustCompile(`(?i)(protected|forbidden) by object lock|WORM protected`)
+
 // errorKind returns the sentinel for a response of the store, or nil.
 func errorKind(response minio.ErrorResponse) error {
+	switch {
+	case response.Code == "ObjectLockedByBucketPolicy", lockMessage.MatchString(response.Message):
+		return ErrLocked
+	case strings.HasPrefix(response.Code, "KMS.") && response.Code != "KMS.ThrottlingException": // the key is disabled or gone
+		return ErrDenied
+	}
 	switch response.Code {
+	case "InvalidObjectState":
+		return ErrCold
 	case "RequestTimeTooSkewed":
 		return errClock
 	case "NoSuchBucket":

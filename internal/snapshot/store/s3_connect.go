@@ -86,7 +86,10 @@ func newS3Object(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper,
 		return nil, fmt.Errorf("%w: %w", ErrBadLocation, err)
 	}
 	core.SetS3EnableDualstack(strings.Contains(u.Host, "dualstack.")) // the SDK defaults to a host that firewalls may not allow
-	return &S3Object{core: core, identity: pod, bucket: l.Bucket, key: l.Key, pauses: overloadPauses, unsupported: &unsupported{}}, nil
+	return &S3Object{
+		core: core, identity: pod, bucket: l.Bucket, key: l.Key, pauses: overloadPauses, unsupported: &unsupported{},
+		encryption: l.ServerSideEncryption,
+	}, nil
 }
 
 // lookup returns whether requests name the bucket in the path or in the host name. The path is used with forcePathStyle, if the endpoint

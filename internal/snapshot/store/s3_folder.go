@@ -72,6 +72,7 @@ func (b *S3Object) scanOnce(ctx context.Context, l Listing, found func(Object) b
 	}
 	for info := range b.core.ListObjectsIter(ctx, b.bucket, options) {
 		o := Object{Name: info.Key, Bytes: info.Size, Modified: info.LastModified}
+		o.MayBeCold = info.StorageClass == "GLACIER" || info.StorageClass == "DEEP_ARCHIVE"
 		if l.Hidden && !info.IsLatest && !strings.HasSuffix(o.Name, "/") {
 			o.HiddenVersion = cmp.Or(info.VersionID, "null")
 		}

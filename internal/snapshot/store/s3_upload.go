@@ -62,7 +62,7 @@ func (b *S3Object) writeParts(ctx context.Context, owner OwnerMetadata, over *Ob
 	u := &upload{S3Object: b, partBytes: len(first), free: make(chan []byte, uploads+1)}
 	err := withCRC(func(crc bool) error {
 		options := b.options()
-		options.UserMetadata = metadata(owner)
+		options.UserMetadata = b.headersOf(owner)
 		if crc {
 			options.UserMetadata[headerAlgorithm] = minio.ChecksumCRC32C.String()
 		}

@@ -20,6 +20,11 @@ var (
 	ErrNoBucket = errors.New("the bucket does not exist")
 	// ErrDenied: the credentials are rejected, or lack a permission.
 	ErrDenied = errors.New("access is denied")
+	// ErrCold: a lifecycle rule has moved the object to a storage class that cannot be read.
+	ErrCold = errors.New("the object is in a cold storage class, such as GLACIER or Archive, and must be restored in the store first " +
+		"(aws s3api restore-object, az storage blob set-tier)")
+	// ErrLocked: a retention policy or a hold forbids the change.
+	ErrLocked = errors.New("the object is locked")
 	// ErrUnreachable: the store does not respond, or the connection broke.
 	ErrUnreachable = errors.New("the store cannot be reached")
 	// ErrFull: there is no space left.
