@@ -72,9 +72,12 @@ func (a *Agent) Run(ctx context.Context, kind task.Kind, t task.Task) task.Repor
 	if err != nil {
 		reason := reasonOf(ctx, err)
 		a.Log.Error(err, "the task failed", "task", kind, "reason", reason)
-		return task.Report{Reason: reason, Message: errorMessage(kind, t.Location, reason, err), EndedAt: a.Now()}
+		report = task.Report{Reason: reason, Message: errorMessage(kind, t.Location, reason, err)}
 	}
-	report.Succeeded = true
+	report.Succeeded = err == nil
+	if isDecided := err == nil || report.Reason == task.SnapshotMissing || report.Reason == task.SnapshotCold; isDecided {
+		report.Listing = a.listPrefix(ctx, kind, t)
+	}
 	report.EndedAt = a.Now()
 	return report
 }

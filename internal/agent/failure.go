@@ -40,6 +40,8 @@ var errorReasons = []struct {
 	{context.DeadlineExceeded, task.Interrupted},
 	{store.ErrForeign, task.ForeignObject},
 	{store.ErrNoBucket, task.StoreMissing},
+	{store.ErrCold, task.SnapshotCold},
+	{store.ErrLocked, task.ObjectLocked},
 	{store.ErrDenied, task.StoreAccessDenied},
 	{store.ErrFull, task.StoreFull},
 	{store.ErrUnreachable, task.StoreUnreachable},

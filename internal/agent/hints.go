@@ -17,6 +17,7 @@ var hints = map[task.Reason]string{
 	task.ForeignObject:      nameTakenHint,
 	task.ReadBackDiffers:    "check the store and the connection to it: one of them corrupts data",
 	task.SnapshotMissing:    "find out what deletes objects from the store",
+	task.ObjectLocked:       "wait until the lock of the bucket ends, and keep backups for longer than it lasts",
 	task.SnapshotDamaged:    "do not rely on this snapshot: take another one",
 	task.KeyMissing:         "put the private key into keys.txt of the Secret in encryptionSecretRef",
 	task.SnapshotTooNew:     "use etcd of the same minor version or a newer one",
@@ -37,6 +38,8 @@ func hintFor(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reason) s
 	hint := storeHint(at, reason)
 	mightBeWrongLocation := reason == task.StoreMissing || reason == task.StoreUnreachable || reason == task.StoreFailed
 	switch {
+	case kind == task.Inspect && reason == task.SnapshotDamaged: // it has read a member's volume
+		return ""
 	case kind == task.Save && reason == task.SnapshotMissing:
 		return "if this EtcdSnapshot came back from a backup, retention may have deleted its data since: use a newer one; otherwise " + hint
 	case !mightBeWrongLocation, !task.InBucket(at):

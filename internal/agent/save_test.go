@@ -181,3 +181,25 @@ func (w *testAgent) savedAs(t *testing.T, m *member, name string) task.Task {
 	}
 	return exactTask(task.Task{Location: what.Location, Expect: *saved}, name+".db")
 }
+
+func TestASaveListsItsPrefix(t *testing.T) {
+	etcdtest.NeedReal(t)
+	t.Parallel()
+	server, m, w := startS3(t), startEtcd(t, etcdtest.Versions(t)[0]), newTestAgent(t)
+	for file, location := range map[string]v1alpha2.SnapshotLocation{
+		server.file("demo/expired.db"):                         server.location("demo"),
+		filepath.Join(w.agent.Roots.Volume, "demo/expired.db"): {PVC: &v1alpha2.PVCLocation{ClaimName: "claim", SubPath: "demo"}},
+	} {
+		what := saveTask(m, location)
+		for _, what.Snapshot = range []string{"kept", "expired"} {
+			w.succeeds(t, task.Save, what)
+		}
+		if err := os.Remove(file); err != nil {
+			t.Fatal(err)
+		}
+		what.Snapshot = "newest"
+		if r := w.agent.Run(t.Context(), task.Save, what); r.Listing.Of("kept.db") != task.Warm || r.Listing.Of("expired.db") != task.Missing {
+			t.Errorf("%s: got %+v", task.URI(location), r)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/revision"
@@ -126,6 +127,9 @@ func snapshotSource(s *v1alpha2.EtcdSnapshot) plan.Source {
 	source := plan.Source{
 		Name: s.Name, Found: true, Leaving: !s.DeletionTimestamp.IsZero(), Failed: s.Status.Phase == v1alpha2.SnapshotFailed,
 		Complete: s.Status.Phase == v1alpha2.SnapshotComplete && s.Status.Artifact != nil,
+	}
+	if inventory.IsOutOfReach(s) {
+		source.OutOfReach = inventory.Unavailable(s).Message
 	}
 	if s.Status.Artifact != nil {
 		source.EtcdVersion = s.Status.Artifact.EtcdVersion

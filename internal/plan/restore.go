@@ -22,6 +22,7 @@ type Source struct {
 	SizeBytes          int64  // size of its database; 0 if unknown
 	VerificationFailed bool   // its verification found that the stored data differs from the data that was saved
 	Finding            string // result of the verification
+	OutOfReach         string // why the store cannot give it back; empty if it can, as far as is known
 }
 
 // Usable decides whether a cluster with this version of etcd, and this quota in bytes, can start from the snapshot. Unknown properties are
@@ -68,6 +69,8 @@ func (s Source) RecoveryObstacle(etcdVersion string, quota int64) string {
 		return "EtcdSnapshot " + s.Name + " is being deleted"
 	case !s.Complete && !s.Failed:
 		return "EtcdSnapshot " + s.Name + " is not complete yet"
+	case s.OutOfReach != "":
+		return s.OutOfReach
 	case s.VerificationFailed:
 		return fmt.Sprintf("EtcdSnapshot %s failed verification: %s; to use it anyway, specify its location instead of its name", s.Name,
 			s.Finding)

@@ -184,7 +184,8 @@ func (s *memberState) configurationHint(reason string) string {
 	case reason == v1alpha2.FailureOutOfMemory:
 		return " (etcd keeps recent Raft entries in memory, whatever their size: raise the limit, or lower options.snapshotCatchUpEntries)"
 	case reason == v1alpha2.FailureDiskFull:
-		return " (the volume holds the database and the WAL: raise spec.storage.size, and with large values lower options.snapshotCount)"
+		return " (the volume holds the database, the WAL, and any file that was saved there, as by etcdctl: raise spec.storage.size, " +
+			"and with large values lower options.snapshotCount; replacing the member removes other files)"
 	case reason == v1alpha2.FailureUnschedulable && !s.member.Spec.Bootstrap && !s.member.Status.IsVoter && !s.member.Spec.Spare:
 		return " (a new member starts before the member that it replaces is removed: the cluster needs capacity for one more member, " +
 			"and one more node if members must not share a node)"

@@ -96,7 +96,9 @@ func fetchFailure(c corev1.ContainerStatus) *finding {
 }
 
 // storeFailures are worth an early retry. Defects of the snapshot itself are not: each attempt would download all of it again.
-var storeFailures = []task.Reason{task.StoreUnreachable, task.StoreAccessDenied, task.StoreMissing, task.StoreFailed, task.SnapshotMissing}
+var storeFailures = []task.Reason{
+	task.StoreUnreachable, task.StoreAccessDenied, task.StoreMissing, task.StoreFailed, task.SnapshotMissing, task.SnapshotCold,
+}
 
 // accessHint returns what to do if the store denies access to the snapshot.
 func (s *memberState) accessHint() string {

@@ -93,6 +93,7 @@ func specSchedule(schedule *v1alpha2.EtcdSnapshotSchedule) backup.Schedule {
 		HasFinalizer:    controllerutil.ContainsFinalizer(schedule, v1alpha2.FinalizerSchedule),
 		Cascades:        spec.DeletionPolicy == v1alpha2.SnapshotDelete,
 		Continuous:      spec.Continuous != nil,
+		InBucket:        task.InBucket(spec.Destination),
 		HasArchive:      schedule.Status.Continuous != nil,
 	}
 	next, err := timetable.Parse(spec.Schedule, spec.TimeZone, p.Created)
@@ -244,6 +245,8 @@ func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) backup.ScheduledSnapshot {
 		DefaultRetention: snapshot.Annotations[v1alpha2.AnnotationDefaultRetention] == "true",
 	}
 	_, planned.Copied = resource.OriginOf(snapshot)
+	unavailable := inventory.Unavailable(snapshot)
+	planned.Unavailable = backup.Unavailable{Reason: unavailable.Reason, Message: unavailable.Message, Since: unavailable.LastTransitionTime.Time}
 	if ready := meta.FindStatusCondition(snapshot.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
 		planned.Message = ready.Message
 	}

@@ -82,6 +82,7 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 		return
 	}
 	report := reportOf(pod)
+	s.listing = report.Listing
 	if t.State == backup.AttemptSucceeded && !isCompleteReport(report, task.Kind(job.Labels[v1alpha2.LabelSnapshotTask])) {
 		t.State = backup.AttemptFailed // the status needs the result, so another attempt has to report it
 		report = task.Report{Reason: task.Interrupted, Message: "the Job's container exited successfully, but reported no result"}

@@ -94,7 +94,11 @@ func (r *Reconciler) reconcileOnce(ctx context.Context, key types.NamespacedName
 	if err != nil || s.isReleased(d) {
 		return d.RequeueAfter, err
 	}
-	return d.RequeueAfter, r.updateStatus(ctx, s, d)
+	if err := r.updateStatus(ctx, s, d); err != nil {
+		return 0, err
+	}
+	r.recordListing(ctx, s, d)
+	return d.RequeueAfter, nil
 }
 
 // isReleased reports whether the step removed the finalizer of an EtcdSnapshot that is being deleted, which is then gone.

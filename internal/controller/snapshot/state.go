@@ -42,6 +42,7 @@ type snapshotState struct {
 	progress      *v1alpha2.SnapshotProgress
 	artifact      *v1alpha2.SnapshotArtifact    // the result of a successful attempt
 	prefixKeys    []string                      // public encryption keys that the attempt found in use in the prefix
+	listing       *task.Listing                 // the snapshots that the attempt found in the prefix
 	storedAt      time.Time                     // when the snapshot was stored, if the attempt has adopted an existing one
 	proofs        map[string]*task.ArchiveProof // results of archive verifications, by Job name
 }

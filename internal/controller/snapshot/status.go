@@ -63,6 +63,7 @@ func (r *Reconciler) buildStatus(s *snapshotState, d backup.SnapshotDecision) v1
 	if d.Outcome != "" {
 		st.Verification = s.buildVerification(d, now)
 		setVerified(conditions, s, d)
+		setUnavailable(conditions, s.snapshot, d.DecidingAttempt.Reason)
 	}
 	setVerifying(conditions, d.Verifying)
 	st.HeldUp = s.input.IsBlocked()

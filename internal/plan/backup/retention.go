@@ -122,14 +122,20 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 
 // countsForKeepLast excludes unrestorable snapshots and unscheduled ones. Each restore causes an unscheduled one. If those
 // counted, a user who tries several restore points could push the snapshot that they need out of retention.
-func (s ScheduledSnapshot) countsForKeepLast() bool { return s.isRestorable() && !s.Unscheduled }
+// A cold snapshot counts, or none would ever expire in a bucket that moves them before keepLast is reached.
+func (s ScheduledSnapshot) countsForKeepLast() bool {
+	if s.Unavailable.Reason == reasons.SnapshotCold {
+		s.Unavailable = Unavailable{}
+	}
+	return s.isRestorable() && !s.Unscheduled
+}
 
 func (s ScheduledSnapshot) isRestorable() bool {
-	return s.isIntact() && !s.Unreadable
+	return s.isIntact() && !s.Unreadable && s.isAvailable()
 }
 
 func (s ScheduledSnapshot) isIntact() bool {
-	return s.Finding != VerificationFailed && s.Mark.IsSound()
+	return s.Finding != VerificationFailed && s.Mark.IsSound() && !s.isMissing()
 }
 func (s ScheduledSnapshot) isIntactBase() bool { return s.Base && s.isIntact() }
 

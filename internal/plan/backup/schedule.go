@@ -54,6 +54,7 @@ type Schedule struct {
 	VerificationPeriod time.Duration // time between verifications; 0 means none
 	Snapshots          []ScheduledSnapshot
 
+	InBucket   bool // the destination is an object store
 	Continuous bool // the spec enables continuous backup
 	HasArchive bool // the status describes an archive
 
@@ -89,6 +90,8 @@ type ScheduledSnapshot struct {
 	LostKey    string // its public key, if its own encryption Secret lacks the private key
 	OldAccess  bool   // it is at the current destination, but names earlier credentials or settings
 	Proof      Proof  // the result for the archive in its last verification
+
+	Unavailable Unavailable
 
 	DeletesData   bool      // deleting it also deletes its data
 	DeletingSince time.Time // since when it is being deleted, zero if it is not
@@ -193,7 +196,7 @@ func NextSchedule(s Schedule) ScheduleDecision {
 	}{
 		{"delete-snapshots", deleteScheduleSnapshots}, {"finalizer", syncScheduleFinalizer}, {"claim", ensurePVC}, {"run", runSchedule},
 		{"first", takeFirstSnapshot}, {"new-store", verifyInNewStore}, {"verify", verifyNewest}, {"retention", deleteExpiredSnapshot},
-		{"access", updateAccess},
+		{"access", updateAccess}, {"missing", forgetMissingSnapshot}, {"idle", verifyIdleBucket},
 	}
 	for _, rule := range rules {
 		if d, decided := rule.decide(s); decided {

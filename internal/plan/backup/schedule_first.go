@@ -25,7 +25,7 @@ func takeFirstSnapshot(s Schedule) (ScheduleDecision, bool) {
 	}
 	// A lagging member may send an empty first snapshot. It counts, so that first snapshots never follow each other.
 	hasData := func(o ScheduledSnapshot) bool {
-		return o.OfCluster && !o.Mark.IsWrong() && (o.Revision != EmptyRevision || o.First)
+		return o.OfCluster && !o.Mark.IsWrong() && !o.isMissing() && (o.Revision != EmptyRevision || o.First)
 	}
 	if slices.ContainsFunc(s.Snapshots, s.hasFailedRecently) || slices.ContainsFunc(s.Completed(), hasData) {
 		return ScheduleDecision{}, false

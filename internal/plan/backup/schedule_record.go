@@ -34,8 +34,11 @@ func (s Schedule) Record(before ScheduleRecord) ScheduleRecord {
 	var success, verified Milestone
 	var since time.Time // by the clock of the API server
 	for _, snapshot := range s.Completed() {
-		success = Milestone{snapshot.Name, snapshot.EndedAt}
 		since = snapshot.Created
+		if !snapshot.isAvailable() {
+			continue
+		}
+		success = Milestone{snapshot.Name, snapshot.EndedAt}
 		if snapshot.Finding == VerificationPassed {
 			verified = success
 		}
@@ -66,7 +69,7 @@ func (s Schedule) Due(r ScheduleRecord) (complete, verified time.Time) {
 	}
 	lastSuccess := s.laterUnlessFuture(r.Since, r.Success.At)
 	lastVerified := s.laterUnlessFuture(r.Since, r.Verified.At)
-	for _, snapshot := range s.Completed() {
+	for _, snapshot := range s.available() {
 		lastSuccess = s.laterUnlessFuture(lastSuccess, snapshot.EndedAt)
 		if snapshot.Finding == VerificationPassed {
 			lastVerified = s.laterUnlessFuture(lastVerified, snapshot.EndedAt)

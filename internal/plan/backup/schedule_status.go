@@ -39,8 +39,8 @@ func (s Schedule) worstProblem(record ScheduleRecord) (progress.Condition, bool)
 			due.UTC().Format(time.RFC3339))), !due.IsZero() && s.Now.Sub(due) > s.SnapshotTimeout+hangTimeout
 	}
 	for _, check := range []func() (progress.Condition, bool){
-		s.deletionCondition, s.obstacleCondition, s.missingKeyCondition, failing, overdue, s.damageCondition, s.refusalCondition,
-		s.stuckDeletionCondition, s.unverifiedCondition,
+		s.deletionCondition, s.obstacleCondition, s.missingKeyCondition, failing, s.unavailableCondition, overdue, s.damageCondition,
+		s.refusalCondition, s.stuckDeletionCondition, s.unverifiedCondition,
 	} {
 		if condition, found := check(); found {
 			return condition, true

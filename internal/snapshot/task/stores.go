@@ -59,17 +59,19 @@ var Stores = []Store{
 	{Field: "pvc", Scheme: "pvc", Hints: pvcHints, fields: pvcFields},
 }
 
+const s3Demands = "; s3:ListBucket is needed too (docs/operations/stores.md lists all permissions)" +
+	"; if the bucket's policy demands encryption, set s3.serverSideEncryption"
+
 var (
 	s3Hints = Hints{
 		Unreachable: "check the store, s3.caSecretRef, s3.forcePathStyle, and the NetworkPolicies of this namespace",
 		Missing:     "create the bucket",
 		Failed:      "check s3.region, the node's clock, and the object store's logs",
-		Denied: "correct the Secret {secret} of credentialsSecretRef, or grant its S3 user access to the bucket" +
-			"; s3:ListBucket is needed too (docs/operations/stores.md lists all permissions)",
+		Denied:      "correct the Secret {secret} of credentialsSecretRef, or grant its S3 user access to the bucket" + s3Demands,
 		RestoreDenied: "correct the credentials in the Secret of credentialsSecretRef, which triggers a retry; if they are correct, grant " +
 			"s3:GetObject and s3:ListBucket to their S3 user",
 		IdentityDenied: "set s3.credentialsSecretRef, or give the cloud identity of s3.serviceAccountName access to the bucket" +
-			"; s3:ListBucket is needed too (docs/operations/stores.md lists all permissions)",
+			s3Demands,
 		IdentityRestoreDenied: "grant s3:GetObject and s3:ListBucket to the cloud identity of the ServiceAccount in serviceAccountName",
 	}
 	cloudHints = Hints{

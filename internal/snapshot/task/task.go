@@ -198,6 +198,10 @@ const (
 	ReadBackDiffers Reason = "ReadBackDiffers"
 	// SnapshotMissing: nothing is stored there.
 	SnapshotMissing Reason = "SnapshotMissing"
+	// SnapshotCold: the object must be restored in the store before it can be read. Retrying soon does not help.
+	SnapshotCold Reason = "SnapshotCold"
+	// ObjectLocked: the store keeps the object from being deleted.
+	ObjectLocked Reason = "ObjectLocked"
 	// SnapshotDamaged: the stored snapshot is incomplete, or not the one that was saved.
 	SnapshotDamaged Reason = "SnapshotDamaged"
 	// KeyMissing: no private key opens the encrypted data, or the keys are invalid.
@@ -217,7 +221,7 @@ const (
 )
 
 // IsPermanent reports whether retrying does not help.
-func (r Reason) IsPermanent() bool { return r == ForeignObject || r == BadTask }
+func (r Reason) IsPermanent() bool { return r == ForeignObject || r == BadTask || r == SnapshotCold }
 
 // IsStoredDataBad reports whether the stored data is missing or differs from the saved data.
 func (r Reason) IsStoredDataBad() bool {
@@ -240,6 +244,8 @@ type Report struct {
 	Ancestors []v1alpha2.ArchivePoint `json:"ancestors,omitempty"`
 	// PrefixKeys are the keys that the snapshots in the prefix need, after a Save.
 	PrefixKeys []string `json:"prefixKeys,omitempty"`
+	// Listing has the snapshots in the prefix, after a Save or a Verify. It is nil if they could not be listed.
+	Listing *Listing `json:"listing,omitempty"`
 }
 
 // MemberData is what the data directory of a member contains.
@@ -262,6 +268,9 @@ const (
 
 // Encode returns the termination message. It contains no secrets, because the errors in it name locations but no credentials.
 func (r Report) Encode() ([]byte, error) {
+	if text, _ := json.Marshal(r); len(text) > maxReport { // the result matters more
+		r.Listing = nil
+	}
 	for limit := maxMessage; ; limit /= 2 {
 		r.Message = strings.ToValidUTF8(r.Message[:min(limit, len(r.Message))], "")
 		text, err := json.Marshal(r)

@@ -65,7 +65,7 @@ code is 1.`,
 			return c.run(cmd.Context())
 		},
 	}
-	c.AddFlags(cmd)
+	c.addUploadFlags(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&c.name, "name", "", "Name of the EtcdSnapshot (default CLUSTER-<date>-<time>)")
 	flags.StringVar(&c.to, "to", "",

@@ -19,7 +19,7 @@ import (
 // LocationFlags are the flags that describe the store of a snapshot.
 type LocationFlags struct {
 	endpoint, region, credentials, ca, serviceAccount string
-	identity, encryption                              string
+	identity, encryption, sse, sseKey                 string
 	pathStyle, requireEncryption                      bool
 	flags                                             *pflag.FlagSet // nil if the command does not have these flags
 }
@@ -42,6 +42,15 @@ func (p *LocationFlags) AddFlags(cmd *cobra.Command) {
 		"Put the bucket into the path of the URL instead of the host name (default: true, except for Amazon S3)")
 	p.flags = flags
 }
+
+// addUploadFlags adds the flags of a command that writes to the store.
+func (p *LocationFlags) addUploadFlags(cmd *cobra.Command) {
+	p.AddFlags(cmd)
+	p.flags.StringVar(&p.sse, "sse", "", "Server-side encryption to request from S3: AES256 or aws:kms (default: that of the bucket)")
+	p.flags.StringVar(&p.sseKey, "sse-kms-key-id", "", "ID or ARN of the key for --sse aws:kms")
+}
+
+var errSSE = errors.New("--sse and --sse-kms-key-id need a location in S3, such as s3://bucket/key")
 
 func (p *LocationFlags) given(flag string) bool { return p.flags != nil && p.flags.Changed(flag) }
 
@@ -68,6 +77,9 @@ func (p *LocationFlags) CheckNoStore() error {
 }
 
 func (p *LocationFlags) checkNoBucket() error {
+	if p.sse+p.sseKey != "" {
+		return errSSE
+	}
 	if p.endpoint+p.region+p.credentials+p.ca+p.serviceAccount+p.identity != "" {
 		return errors.New("--endpoint, --region, --credentials, --ca, --service-account and --identity describe a store: use them with a " +
 			"location such as s3://bucket/key")
@@ -155,6 +167,8 @@ func (p *LocationFlags) applyTo(at *v1alpha2.SnapshotLocation) error {
 		return errors.New("--identity is for az:// and gs://: S3 needs only --service-account")
 	case at.S3 != nil:
 		return p.applyToS3(at.S3)
+	case p.sse+p.sseKey != "":
+		return errSSE
 	case p.region+p.ca != "" || p.pathStyle:
 		return errors.New("--region, --ca and --path-style are only for s3://")
 	}
@@ -209,10 +223,14 @@ func (p *LocationFlags) applyToS3(at *v1alpha2.S3Location) error {
 	setGiven(p, "region", &at.Region, p.region)
 	setGiven(p, "service-account", &at.ServiceAccountName, p.serviceAccount)
 	setGiven(p, "credentials", &at.CredentialsSecretRef, secretNamed(p.credentials))
+	setGiven(p, "sse", &at.ServerSideEncryption, v1alpha2.S3Encryption{Algorithm: p.sse})
+	setGiven(p, "sse-kms-key-id", &at.ServerSideEncryption.KMSKeyID, p.sseKey)
 	ca, key, _ := strings.Cut(p.ca, "/")
 	setGiven(p, "ca", &at.CASecretRef, secretNamed(ca))
 	setGiven(p, "ca", &at.CAKey, key)
 	switch {
+	case p.sseKey != "" && !strings.HasPrefix(at.ServerSideEncryption.Algorithm, "aws:kms"):
+		return errors.New("--sse-kms-key-id needs --sse aws:kms")
 	case ca == "" && p.ca != "":
 		return fmt.Errorf("--ca %s names no Secret: use NAME or NAME/KEY", p.ca)
 	case at.Endpoint == "" && at.Region == "":

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/inventory"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -23,7 +24,7 @@ type Snapshot struct {
 	// Schedule that created the snapshot, and the time when it was due. Empty if the snapshot was created by hand.
 	Schedule string       `json:"schedule,omitempty"`
 	DueAt    *metav1.Time `json:"dueAt,omitempty"`
-	// Phase is Pending, Started, Complete, Failed or Deleting.
+	// Phase is Pending, Started, Complete, Failed or Deleting. It is Missing, Cold or Denied if the store does not give the data back.
 	Phase string `json:"phase"`
 	// Reason and Message come from the condition Ready.
 	Reason    string       `json:"reason,omitempty"`
@@ -76,6 +77,10 @@ type Schedule struct {
 	Message             string       `json:"message,omitempty"`
 }
 
+var unavailablePhases = map[string]string{
+	reasons.SnapshotMissing: "Missing", reasons.SnapshotCold: "Cold", reasons.StoreAccessDenied: "Denied",
+}
+
 // SnapshotOf describes an EtcdSnapshot.
 func SnapshotOf(s *v1alpha2.EtcdSnapshot) Snapshot {
 	out := Snapshot{
@@ -105,6 +110,11 @@ func SnapshotOf(s *v1alpha2.EtcdSnapshot) Snapshot {
 	ready := conditionOf(s, v1alpha2.ConditionReady)
 	out.Reason = ready.Reason
 	out.Message = ready.Message
+	if c := inventory.Unavailable(s); c.Reason != "" && s.DeletionTimestamp.IsZero() {
+		out.Phase = unavailablePhases[c.Reason]
+		out.Reason = c.Reason
+		out.Message = c.Message
+	}
 	out.Doubt = inventory.RecordedMark(s).Explain()
 	out.Verified = string(conditionOf(s, v1alpha2.ConditionVerified).Status)
 	out.VerificationActivity = conditionOf(s, v1alpha2.ConditionDrilling).Message

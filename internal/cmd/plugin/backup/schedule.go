@@ -76,7 +76,7 @@ snapshots in a bucket.`,
 			return r.run(cmd.Context())
 		},
 	}
-	r.AddFlags(cmd)
+	r.addUploadFlags(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&r.name, "name", "", "Name of the EtcdSnapshotSchedule (default: the cluster's only one, or else CLUSTER)")
 	flags.DurationVar(&r.every, "every", 0, "Time between two snapshots, for example 30m")

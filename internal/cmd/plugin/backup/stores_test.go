@@ -1,12 +1,14 @@
 package backup
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task/tasktest"
 )
 
@@ -24,6 +26,9 @@ func TestEveryStoreCanBeGivenAsFlags(t *testing.T) {
 		if err != nil {
 			t.Fatalf("LocationFlags.Parse does not support %s: %v", s.Field, err)
 		}
+		if s.At.S3 != nil {
+			s.At.S3.ServerSideEncryption = v1alpha2.S3Encryption{} // only an upload needs it
+		}
 		if !reflect.DeepEqual(got, s.At) {
 			t.Errorf("FlagsFor or LocationFlags.Parse drops a field of %s: %s", s.Field, flags)
 		}
@@ -34,4 +39,29 @@ func TestEveryStoreCanBeGivenAsFlags(t *testing.T) {
 			roundTrip(t, s)
 		}
 	})
+}
+
+func TestServerSideEncryptionIsOnlyForS3(t *testing.T) {
+	for flags, want := range map[string]string{
+		"s3://b/k --region r --credentials c --sse AES256":                     "AES256 ",
+		"s3://b/k --region r --credentials c --sse aws:kms --sse-kms-key-id k": "aws:kms k",
+		"s3://b/k --region r --credentials c --sse-kms-key-id k":               "--sse-kms-key-id needs --sse aws:kms",
+		"gs://b/k --credentials c --sse AES256":                                errSSE.Error(),
+		"pvc://b/k --sse AES256":                                               errSSE.Error(),
+	} {
+		var location LocationFlags
+		cmd := &cobra.Command{}
+		location.addUploadFlags(cmd)
+		if err := cmd.ParseFlags(strings.Fields(flags)); err != nil {
+			t.Fatal(err)
+		}
+		at, err := location.Parse(cmd.Flags().Arg(0), nil)
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = at.S3.ServerSideEncryption.Algorithm + " " + at.S3.ServerSideEncryption.KMSKeyID
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", flags, got, want)
+		}
+	}
 }

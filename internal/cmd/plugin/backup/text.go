@@ -121,6 +121,9 @@ func phaseOf(s Snapshot) (string, ui.Paint) {
 		return s.Phase, ui.Red
 	default:
 	}
+	if unavailablePhases[s.Reason] == s.Phase {
+		return s.Phase, ui.Red
+	}
 	if s.Progress != nil && s.Progress.TotalBytes > 0 {
 		return fmt.Sprintf("%s %s", s.Progress.Step, ui.Percent(s.Progress.Bytes, s.Progress.TotalBytes)), ui.Yellow
 	}

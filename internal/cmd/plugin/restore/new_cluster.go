@@ -219,7 +219,12 @@ func (r *restoreOptions) snapshotSource(ctx context.Context) (*v1alpha2.RestoreS
 		return nil, hintAtVolumes(hintAtFile(err, r.from), r.from)
 	}
 	s := backup.SnapshotOf(r.snapshot)
-	if s.Phase != string(v1alpha2.SnapshotComplete) {
+	switch unavailable := inventory.Unavailable(r.snapshot); {
+	case inventory.IsOutOfReach(r.snapshot):
+		return nil, errors.New(unavailable.Message)
+	case unavailable.Reason != "" && r.snapshot.DeletionTimestamp.IsZero():
+		r.note("%s", unavailable.Message)
+	case s.Phase != string(v1alpha2.SnapshotComplete):
 		return nil, fmt.Errorf("%s is not complete: it is %s. %s", s.Name, s.Phase, s.Sentence())
 	}
 	if s.Verified == string(metav1.ConditionFalse) {

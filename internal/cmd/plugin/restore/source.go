@@ -38,7 +38,7 @@ const (
 var fileExtensions = []string{".db", ".zst", ".gz", ".tgz", ".tar", ".bz2", ".zip", ".xz"}
 
 func looksLikeFile(from string) bool {
-	isPath := filepath.IsAbs(from) || strings.HasPrefix(from, "./") || strings.HasPrefix(from, "../")
+	isPath := from == "-" || filepath.IsAbs(from) || strings.HasPrefix(from, "./") || strings.HasPrefix(from, "../")
 	return isPath || slices.Contains(fileExtensions, filepath.Ext(from))
 }
 

@@ -22,6 +22,10 @@ func noLossText(c *v1alpha2.EtcdCluster) string {
 	if ready != nil && ready.Reason == v1alpha2.ReasonQuorumLost {
 		return c.Name + " has lost its quorum just now. The operator is checking which data is left: try again in a few seconds.\n"
 	}
+	if remote.DesiredMembers(c) == 0 {
+		return fmt.Sprintf("%[1]s is paused, so it is unknown whether it has a quorum. Resume it first:\n"+
+			"  kubectl scale --namespace %[2]s etcdcluster/%[1]s --replicas=%[3]d\n", c.Name, c.Namespace, max(c.Status.LastReplicas, 1))
+	}
 	return fmt.Sprintf("%[1]s has not lost its quorum, so there is nothing to recover.\n"+
 		"To go back to earlier data, use: kubectl etcd restore %[1]s --in-place --from SNAPSHOT\n", c.Name)
 }

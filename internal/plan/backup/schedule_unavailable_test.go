@@ -1,0 +1,60 @@
+package backup
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
+
+// withUnavailable returns a schedule at a minute, whose snapshots with these names have been unavailable since minute 0.
+func withUnavailable(t *testing.T, minute float64, text, reason string, names ...string) Schedule {
+	s := Schedule{Now: at(minute), ClusterID: "1", Snapshots: parseSnapshots(t, text), InBucket: true, Suspended: true}
+	for i := range s.Snapshots {
+		s.Snapshots[i].InStore = true
+		if slices.Contains(names, s.Snapshots[i].Name) {
+			s.Snapshots[i].Unavailable = Unavailable{Reason: reason, Since: at(0)}
+		}
+	}
+	return s
+}
+
+func TestOnlyAnAvailableSnapshotIsASuccess(t *testing.T) {
+	for _, reason := range []string{reasons.SnapshotMissing, reasons.SnapshotCold, reasons.StoreAccessDenied} {
+		s := withUnavailable(t, 9, "a@1 b@2,V", reason, "b")
+		s.Retention.KeepLast = 1
+		record := s.Record(ScheduleRecord{Success: Milestone{"b", at(2)}, Verified: Milestone{"b", at(2)}})
+		if record.Success.Snapshot != "a" || record.Verified.Snapshot != "" || s.Condition(record).Reason != reason || len(s.Expired()) > 0 {
+			t.Errorf("%s: got %+v and %+v, and %v expire", reason, record, s.Condition(record), s.Expired())
+		}
+	}
+}
+
+func TestColdSnapshotsStillExpire(t *testing.T) {
+	s := withUnavailable(t, 9, "a@1 b@2 c@3", reasons.SnapshotCold, "a", "b")
+	s.Retention.KeepLast = 2
+	if expired := s.Expired(); len(expired) != 1 || expired[0].Name != "a" {
+		t.Errorf("%v expire", expired)
+	}
+}
+
+func TestMissingSnapshotsAreForgottenAndIdleBucketsAreChecked(t *testing.T) {
+	day := (24 * time.Hour).Minutes()
+	for _, tc := range []struct {
+		s    Schedule
+		want ScheduleStep
+	}{
+		{withUnavailable(t, day-1, "a@1 b@2", reasons.SnapshotMissing, "a"), Nothing{}},
+		{withUnavailable(t, day, "a@1 b@2", reasons.SnapshotMissing, "a"), DeleteSnapshot{"a"}},
+		{withUnavailable(t, day, "a@1,* b@2", reasons.SnapshotMissing, "a", "b"), Nothing{}},
+		{withUnavailable(t, day, "a@1 b@2", reasons.SnapshotCold, "a"), Nothing{}},
+		{withUnavailable(t, 7*day, "a@1 b@2", ""), Nothing{}},
+		{withUnavailable(t, 8*day, "a@1 b@2", ""), RequestVerification{"b"}},
+		{withUnavailable(t, 8*day, "a@1 b@2,~", ""), Nothing{}},
+	} {
+		if got := NextSchedule(tc.s); got.Step != tc.want {
+			t.Errorf("at %s with %+v: got %+v", tc.s.Now, tc.s.Snapshots, got)
+		}
+	}
+}
