@@ -27,7 +27,8 @@ import (
 type etcdAccess struct {
 	ca, certificate, key, user, passwordFile string
 
-	warnings []string // name the parts of the files that target has skipped
+	warnings  []string // name the parts of the files that target has skipped
+	hasSpaces bool     // around the password
 }
 
 func (a *etcdAccess) add(f *pflag.FlagSet) {
@@ -72,6 +73,11 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 		if err != nil {
 			return target, fmt.Errorf("read the password: %w", err)
 		}
+		password := textfile.Value(string(text))
+		if password == "" {
+			return target, fmt.Errorf("read the password: %s is empty", a.passwordFile)
+		}
+		a.hasSpaces = strings.TrimSpace(password) != password
 		target.Username = a.user
 		target.Password = etcd.NewSecret(string(text)) // the whole file, for choosePassword
 	}
@@ -128,10 +134,12 @@ func (a *etcdAccess) urls(endpoints []string) (all []string) {
 }
 
 // explainFailure adds advice to an error from the old etcd: it distinguishes rejected credentials from an unreachable member.
-func explainFailure(err error) error {
+func (a *etcdAccess) explainFailure(err error) error {
 	switch {
 	case err == nil:
 		return errors.New("specify at least one endpoint")
+	case errors.Is(err, etcd.ErrAuthFailed) && a.hasSpaces:
+		return fmt.Errorf("etcd rejects the user or the password: the one in %s begins or ends with a space (%w)", a.passwordFile, err)
 	case errors.Is(err, etcd.ErrAuthFailed):
 		return fmt.Errorf("etcd rejects the user or the password: check --user and --password-file (%w)", err)
 	case errors.Is(err, etcd.ErrPermission), errors.Is(err, etcd.ErrAuthRequired) && !errors.Is(err, etcd.ErrLoginUnanswered):

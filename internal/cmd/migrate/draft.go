@@ -31,15 +31,16 @@ import (
 	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
-const fileUsage = "Manifest with an EtcdCluster whose fields override the plan, and with its Secrets"
+const fileUsage = "Manifest with an EtcdCluster whose fields override the plan, and with its Secrets; - reads stdin"
 
 // draft is the EtcdCluster that "join" or "from" is going to create, with the notes and obstacles that the plan prints.
 type draft struct {
-	cluster      *v1alpha2.EtcdCluster
-	specFromFile v1alpha2.EtcdClusterSpec  // the fields in --file
-	secrets      map[string]*corev1.Secret // to be created with the cluster, by name
-	notes        []string                  // differences from the old etcd
-	obstacles    []string                  // why the command must not begin, each with its remediation
+	cluster          *v1alpha2.EtcdCluster
+	specFromFile     v1alpha2.EtcdClusterSpec  // the fields in --file
+	metadataFromFile metav1.ObjectMeta         // its labels and annotations
+	secrets          map[string]*corev1.Secret // to be created with the cluster, by name
+	notes            []string                  // differences from the old etcd
+	obstacles        []string                  // why the command must not begin, each with its remediation
 }
 
 func parseTarget(to string) (types.NamespacedName, error) {
@@ -144,6 +145,7 @@ func (d *draft) readFile(file string) error {
 	}
 	spec := &d.cluster.Spec
 	d.specFromFile = given.Spec
+	d.metadataFromFile = metav1.ObjectMeta{Labels: maps.Clone(given.Labels), Annotations: maps.Clone(given.Annotations)}
 	d.cluster.Labels = given.Labels
 	d.cluster.Annotations = given.Annotations
 	if given.Spec.TLS != nil { // replace, because certificate sources are mutually exclusive
@@ -312,7 +314,10 @@ func (d *draft) printDraft(out io.Writer) error {
 		fmt.Fprintf(out, "  New Secrets: %s.\n", strings.Join(slices.Sorted(maps.Keys(d.secrets)), ", "))
 	}
 	printNotes(out, d.notes...)
-	return printManifest(out, d.cluster)
+	metadata := d.metadataFromFile
+	metadata.Name = d.cluster.Name
+	metadata.Namespace = d.cluster.Namespace
+	return printManifest(out, metadata, *spec)
 }
 
 // spaceWarnings returns what the operator will report about this quota on the volumes of spec.

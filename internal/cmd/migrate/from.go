@@ -124,7 +124,7 @@ func (f *copier) findSource(ctx context.Context, endpoints []string) error {
 	version, known := etcdversion.Parse(f.status.Version)
 	switch {
 	case f.source.Endpoint == "":
-		return explainFailure(errors.Join(failures...))
+		return f.access.explainFailure(errors.Join(failures...))
 	case !known || version.LessMinor(etcdversion.Version{Major: 3, Minor: 2}):
 		return fmt.Errorf("%s runs etcd %q, but only the data of 3.2 and later can be copied", f.source.Endpoint, f.status.Version)
 	case f.status.Learner || f.status.Leader == 0:

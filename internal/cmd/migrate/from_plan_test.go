@@ -124,3 +124,21 @@ func TestInterruptedCopyGoesOnWithItsSnapshot(t *testing.T) {
 	f.status.ClusterID = 2
 	expectText(t, f.resume(t.Context(), existing), "use another name")
 }
+
+func TestAnUnusablePasswordFileIsExplained(t *testing.T) {
+	for file, want := range map[string]string{"\n": "is empty", "p  \n": "begins or ends with a space"} {
+		_, err := planCopy(t, func(s *scene) {
+			s.password = "p"
+			s.flags.access = etcdAccess{user: "root", passwordFile: s.writeFile(file)}
+		})
+		expectText(t, fmt.Sprint(err), want)
+	}
+}
+
+func TestThePrintedManifestHasTheMetadataOfTheFile(t *testing.T) {
+	out, err := planCopy(t, func(s *scene) {
+		s.flags.manifest = s.writeFile("{kind: EtcdCluster, metadata: {labels: {team: a}, annotations: {helm.sh/resource-policy: keep}}}")
+	})
+	expectText(t, fmt.Sprint(out, err), "team: a")
+	expectText(t, out, "helm.sh/resource-policy: keep")
+}

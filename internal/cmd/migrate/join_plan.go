@@ -158,7 +158,7 @@ func (j *joiner) probeMembers(ctx context.Context) error {
 		err = fmt.Errorf("%w%s", err, textfile.Hint("the password", old.target.Password.Reveal()))
 	}
 	if err != nil {
-		return fmt.Errorf("query %s: %w", old.target.Endpoint, explainFailure(err))
+		return fmt.Errorf("query %s: %w", old.target.Endpoint, j.access.explainFailure(err))
 	}
 	for _, endpoint := range old.endpoints {
 		if err := j.probeMember(ctx, endpoint); err != nil {
@@ -183,7 +183,7 @@ func (j *joiner) probeMember(ctx context.Context, endpoint string) error {
 	return j.api.call(ctx, target, func(ctx context.Context, member etcd.Client) error {
 		status, err := member.Status(ctx)
 		if err != nil {
-			return fmt.Errorf("query %s: %w", endpoint, explainFailure(err))
+			return fmt.Errorf("query %s: %w", endpoint, j.access.explainFailure(err))
 		}
 		if j.old.hasStatusOf(status.MemberID) {
 			j.refuse("%s reaches the same member as another endpoint: list each member once, by its own address", endpoint)

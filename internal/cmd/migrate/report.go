@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
 
@@ -39,10 +40,9 @@ func printNotes(out io.Writer, notes ...string) {
 }
 
 // printManifest prints an EtcdCluster as users would write it.
-func printManifest(out io.Writer, c *v1alpha2.EtcdCluster) error {
+func printManifest(out io.Writer, metadata metav1.ObjectMeta, spec v1alpha2.EtcdClusterSpec) error {
 	text, err := yaml.Marshal(map[string]any{
-		"apiVersion": v1alpha2.GroupVersion.String(), "kind": "EtcdCluster",
-		"metadata": map[string]string{"name": c.Name, "namespace": c.Namespace}, "spec": c.Spec,
+		"apiVersion": v1alpha2.GroupVersion.String(), "kind": "EtcdCluster", "metadata": metadata, "spec": spec,
 	})
 	if err != nil {
 		return fmt.Errorf("print the EtcdCluster: %w", err)

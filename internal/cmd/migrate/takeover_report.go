@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
@@ -34,5 +35,5 @@ func (m *migration) printPlan(state string) error {
 	printNotes(out, t.Notes...)
 	printNotes(out, fmt.Sprintf("replacement members get new names: point clients to a Service, not to Pod DNS names such as %s.%s",
 		s.Pods[0].Name, s.StatefulSet.Spec.ServiceName))
-	return printManifest(out, t.Cluster)
+	return printManifest(out, metav1.ObjectMeta{Name: t.Cluster.Name, Namespace: t.Cluster.Namespace}, t.Cluster.Spec)
 }

@@ -34,6 +34,8 @@ func (b *backupFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&b.s3.Key, "backup-s3-key", "", "Prefix for the names of the snapshots in the bucket")
 	f.StringVar(&b.s3.Region, "backup-s3-region", "", "Region of the bucket")
 	f.BoolVar(&b.s3.ForcePathStyle, "backup-s3-force-path-style", false, "Put the bucket into the path of the URL instead of the host name")
+	f.StringVar(&b.s3.ServerSideEncryption.Algorithm, "backup-s3-sse", "", "Server-side encryption to request: AES256 or aws:kms")
+	f.StringVar(&b.s3.ServerSideEncryption.KMSKeyID, "backup-s3-sse-kms-key-id", "", "ID or ARN of the key for aws:kms")
 	f.StringVar(&b.pvc.ClaimName, "backup-pvc-claim", "",
 		"PersistentVolumeClaim for the snapshots, in the namespace of each cluster, instead of --backup-dir")
 	f.StringVar(&b.pvc.SubPath, "backup-pvc-subpath", "", "Directory on the volume of --backup-pvc-claim")

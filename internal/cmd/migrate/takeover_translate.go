@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdflags"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -98,7 +99,7 @@ func extraArgsAdvice(flags []string) string {
 		if !hasValue {
 			value = "true"
 		}
-		if resource.FlagRefusal(name, value) == "" {
+		if etcdflags.FlagRefusal(name, value) == "" {
 			accepted[name] = fmt.Sprintf("%s: %q", name, value)
 		}
 	}

@@ -28,18 +28,20 @@ type File struct {
 
 // Describe reads the whole snapshot once, checks it, and returns its metadata. Of a packed snapshot, that is only the size.
 func Describe(path string) (File, error) {
+	info, err := os.Stat(path) // first, because opening a pipe would wait for its writer
+	switch {
+	case path == "-", err == nil && !info.IsDir() && !info.Mode().IsRegular():
+		return File{}, errors.New("the snapshot is read more than once, so it cannot come from stdin or a pipe: save it to a file first")
+	case err != nil:
+		return File{}, fmt.Errorf("open the snapshot: %w", err)
+	case info.IsDir():
+		return File{}, fmt.Errorf("%s is not a file", path)
+	}
 	file, err := os.Open(path)
 	if err != nil {
 		return File{}, fmt.Errorf("open the snapshot: %w", err)
 	}
 	defer func() { _ = file.Close() }()
-	info, err := file.Stat()
-	if err != nil {
-		return File{}, fmt.Errorf("open the snapshot: %w", err)
-	}
-	if !info.Mode().IsRegular() {
-		return File{}, fmt.Errorf("%s is not a file", path)
-	}
 	f := File{Path: path, SnapshotUpload: v1alpha2.SnapshotUpload{File: filepath.Base(path), SizeBytes: info.Size()}}
 	whole := sha256.New()
 	if content := bufio.NewReader(io.TeeReader(file, whole)); unpack.IsPacked(content) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/checksum"
 )
@@ -11,7 +12,7 @@ import (
 // WriteFile writes a snapshot stream of etcd to a file. size includes the checksum at the end of the stream. The file
 // appears only after that checksum was verified.
 func WriteFile(file string, from io.Reader, size int64) error {
-	part, err := os.OpenFile(file+".part", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	part, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".*.part") // follows no link, and only its owner may read it
 	if err != nil {
 		return err
 	}
