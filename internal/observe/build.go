@@ -96,9 +96,16 @@ func (s *State) setObjects(c *plan.Cluster) {
 			c.NameConflicts = append(c.NameConflicts, taken)
 			continue
 		}
-		o := s.Objects[kind]
-		isCurrent := o != nil && resource.IsCurrent(s.Desired(kind, *c), o)
-		c.Objects = append(c.Objects, plan.Object{Kind: kind, Exists: o != nil, Current: isCurrent})
+		object := plan.Object{Kind: kind}
+		if o := s.Objects[kind]; o != nil {
+			desired := s.Desired(kind, *c)
+			object.Exists = true
+			object.Current = resource.IsCurrent(desired, o)
+			if !object.Current {
+				object.Differs = strings.Join(resource.OutdatedFields(desired, o), ", ")
+			}
+		}
+		c.Objects = append(c.Objects, object)
 	}
 }
 

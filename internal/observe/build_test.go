@@ -3,6 +3,7 @@ package observe
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,10 +11,12 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
@@ -274,4 +277,16 @@ func specRollout(s *State) *RolloutObserver { return s.Rollout(plan.RolloutChoic
 func observeMember(s *State, m *Member) plan.Member {
 	rollout := specRollout(s)
 	return s.buildMember(rollout, rollout.templatesFor(rollout.Target()), m, noon)
+}
+
+func TestARevertedServiceNamesTheFieldAndTheWayToChangeIt(t *testing.T) {
+	s := healthyState()
+	edited := resource.ClientService(s.Cluster)
+	edited.Spec.Type = corev1.ServiceTypeNodePort
+	s.Objects = map[plan.ObjectKind]client.Object{plan.ClientService: edited}
+	c := BuildCluster(s, noon)
+	c.Objects = c.Objects[len(c.Objects)-1:]
+	if got := plan.Next(c).Message; !strings.Contains(got, "spec.type") || !strings.Contains(got, "spec.clientService") {
+		t.Error(got)
+	}
 }

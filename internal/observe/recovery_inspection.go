@@ -115,6 +115,8 @@ func (s *RecoverySource) setInspection(pod *corev1.Pod) {
 	switch report, ok := inspectionOf(pod); {
 	case !ok:
 		s.State = plan.Reading
+	case report.Reason == task.SnapshotDamaged: // the volume has no snapshot
+		s.reject(OneLine(report.Message))
 	case report.Member == nil:
 		s.reject(OneLine(fmt.Sprintf("%s: %s", report.Reason, report.Message)))
 	default:

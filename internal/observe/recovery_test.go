@@ -2,6 +2,7 @@ package observe
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,6 +82,9 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 			source.setInspection(pod)
 			if source.State != c.want || c.want == plan.Read && (source.Term != 3 || source.Index != 40 || source.Revision != 35) {
 				t.Errorf("got %+v", source.DataSource)
+			}
+			if strings.Contains(source.Why, "Snapshot") {
+				t.Errorf("a member's volume is no snapshot: %s", source.Why)
 			}
 		})
 	}

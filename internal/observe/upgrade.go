@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -111,6 +112,9 @@ func (s *State) buildVersions(now time.Time) plan.Versions {
 	}
 	if t := s.Cluster.Status.Template; t != nil {
 		v.LastCommon = t.Version
+	}
+	if consent := resource.MissingConsent(s.Cluster, s.StoredVersion); consent != "" {
+		v.Withheld = plan.WithheldDowngrade{Version: s.StoredVersion, Consent: v1alpha2.AnnotationAllowDowngrade + "=" + consent}
 	}
 	if d := recordedDowngrade(s.Cluster); d != nil {
 		v.Downgrade = plan.Downgrade{Target: d.Target, Phase: plan.DowngradePhase(d.Phase)}
@@ -270,7 +274,7 @@ func isFinished(o *v1alpha2.EtcdSnapshot) bool {
 
 // isRestorable reports whether the cluster could be restored from a complete snapshot, as far as is known.
 func isRestorable(cluster *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot) bool {
-	return o.Status.Artifact != nil && o.Status.Artifact.ClusterID == cluster.Status.ClusterID &&
+	return o.Status.Artifact != nil && o.Status.Artifact.ClusterID == cluster.Status.ClusterID && inventory.Unavailable(o).Reason == "" &&
 		!meta.IsStatusConditionFalse(o.Status.Conditions, v1alpha2.ConditionVerified)
 }
 

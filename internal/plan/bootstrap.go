@@ -47,13 +47,22 @@ func applyObjects(c Cluster) (Decision, bool) {
 		if o.Current || c.wasRefused(Apply{o.Kind}) || isTooEarly {
 			continue
 		}
-		verb := "creating"
-		if o.Exists {
-			verb = "updating"
-		}
-		return takeStep(Apply{o.Kind}, reasons.ApplyingObjects, fmt.Sprintf("%s the %s", verb, o.Kind))
+		return takeStep(Apply{o.Kind}, reasons.ApplyingObjects, o.describeApply())
 	}
 	return noDecision()
+}
+
+func (o Object) describeApply() string {
+	switch {
+	case !o.Exists:
+		return fmt.Sprintf("creating the %s", o.Kind)
+	case o.Differs == "":
+		return fmt.Sprintf("updating the %s", o.Kind)
+	case o.Kind == ClientService:
+		return fmt.Sprintf("updating the %s: setting %s as the EtcdCluster asks; to change the Service, use its spec.clientService",
+			o.Kind, o.Differs)
+	}
+	return fmt.Sprintf("updating the %s: setting %s as the EtcdCluster asks", o.Kind, o.Differs)
 }
 
 // awaitObjects reports a name conflict, a step that Kubernetes refused, or that the client Service cannot be created yet.

@@ -278,6 +278,8 @@ type Object struct {
 	Kind    ObjectKind
 	Exists  bool
 	Current bool // it matches the spec
+	// Differs names the fields that an update would change.
+	Differs string
 }
 
 // RefusedStep is a step that Kubernetes refused.

@@ -22,6 +22,7 @@ type Versions struct {
 
 	Downgrade Downgrade // current downgrade, as recorded in status
 	Enabled   Tristate  // whether a downgrade is enabled in etcd
+	Withheld  WithheldDowngrade
 
 	// The following fields are only set while the spec asks for another minor version.
 
@@ -68,6 +69,12 @@ const (
 type Downgrade struct {
 	Target string // MAJOR.MINOR; empty if there is no downgrade
 	Phase  DowngradePhase
+}
+
+// WithheldDowngrade is an older minor version in the spec that lacks consent. Versions.Wanted has the members' version meanwhile.
+type WithheldDowngrade struct {
+	Version string // empty if there is none
+	Consent string // the annotation that would allow it, as NAME=VALUE
 }
 
 // UpgradeSnapshot is the snapshot that is taken before the minor version changes.

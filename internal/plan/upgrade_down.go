@@ -148,3 +148,16 @@ func raiseMembers(c Cluster) (Decision, bool) {
 	return takeStep(RecordDowngrade{}, reasons.DowngradeCancelled,
 		fmt.Sprintf("the downgrade is cancelled: all members run etcd %s", low.MinorString()))
 }
+
+// explainWithheld says how to make the spec and the members agree again.
+func explainWithheld(c Cluster) string {
+	v := c.Versions
+	text := fmt.Sprintf("spec.version is %s, but members keep etcd %s: set spec.version to %[2]s", v.Withheld.Version, v.Wanted)
+	from, _ := etcdversion.Parse(v.Wanted)
+	to, _ := etcdversion.Parse(v.Withheld.Version)
+	if refusal := etcdversion.CheckChange(from, to, c.InMemory).Refusal; refusal != "" {
+		return text + ". That downgrade is impossible: " + refusal
+	}
+	return fmt.Sprintf("%s. To downgrade instead, add the annotation %s, or run: kubectl etcd -n %s upgrade %s --to %s",
+		text, v.Withheld.Consent, c.Origin.Namespace, c.Origin.Name, v.Withheld.Version)
+}

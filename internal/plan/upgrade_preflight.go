@@ -253,6 +253,8 @@ func UpgradeReady(c Cluster) (Condition, []Check) {
 	}
 	failing := FailingChecks(checks)
 	switch {
+	case v.Withheld.Version != "":
+		return Condition{Reason: reasons.DowngradeNotAllowed, Message: explainWithheld(c)}, nil
 	case target.Refusal != "":
 		return Condition{Reason: reasons.VersionRefused, Message: target.Refusal}, checks
 	case v.Downgrade.Target != "":

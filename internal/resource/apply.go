@@ -26,6 +26,23 @@ func IsCurrent(desired, actual Object) bool {
 	return isUnchanged(ApplyDesired(desired, actual), actual)
 }
 
+// OutdatedFields names the fields of the metadata and the spec that ApplyDesired would change, such as spec.type.
+func OutdatedFields(desired, actual Object) (names []string) {
+	before, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(actual) // API types can always be converted
+	after, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(ApplyDesired(desired, actual))
+	for _, part := range []string{"metadata", "spec"} {
+		was, _ := before[part].(map[string]any)
+		wanted, _ := after[part].(map[string]any)
+		for _, field := range slices.Concat(slices.Collect(maps.Keys(was)), slices.Collect(maps.Keys(wanted))) {
+			if !reflect.DeepEqual(was[field], wanted[field]) {
+				names = append(names, part+"."+field)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // isUnchanged compares a value with an edited copy. It tries the faster DeepEqual first, because the two are usually identical.
 func isUnchanged(edited, original any) bool {
 	return reflect.DeepEqual(edited, original) || equality.Semantic.DeepEqual(edited, original)

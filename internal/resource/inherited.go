@@ -59,7 +59,7 @@ func DataDirectoryOf(pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) string 
 // OptionsOf returns the options that members of c should have. An option that the spec does not set keeps the value that the inherited
 // members ran with (status.takeOver.options).
 func OptionsOf(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdOptions {
-	inherited, set := c.Status.TakeOver, c.Spec.Options
+	inherited, set := c.Status.TakeOver, withLogLevel(&c.Spec)
 	if inherited == nil || inherited.Options == nil {
 		return set.DeepCopy()
 	}

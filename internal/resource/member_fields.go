@@ -143,6 +143,8 @@ func applyFields(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, selected field
 			m.Spec.Resources = ResourcesOf(c)
 		case "options":
 			m.Spec.Options = OptionsOf(c)
+		case "extraArgs":
+			m.Spec.ExtraArgs = withoutTranslated(spec.ExtraArgs)
 		case RestartedAtField:
 			m.Spec.RestartedAt = restartedAt(c)
 		default:

@@ -36,14 +36,6 @@ func RaiseToPatch(c *v1alpha2.EtcdCluster, version, patch string) string {
 	return version
 }
 
-// SkippedPatches returns the versions in the annotation skip-patches, without a leading "v".
-func SkippedPatches(c *v1alpha2.EtcdCluster) (versions []string) {
-	for version := range strings.FieldsSeq(strings.ReplaceAll(c.Annotations[v1alpha2.AnnotationSkipPatches], ",", " ")) {
-		versions = append(versions, strings.TrimPrefix(version, "v"))
-	}
-	return versions
-}
-
 // HasFailedPatch reports whether a scheduled patch has failed, and the user has not skipped it since.
 func HasFailedPatch(c *v1alpha2.EtcdCluster) bool {
 	p := c.Status.Patches
@@ -68,9 +60,12 @@ func IsVersionRolledBack(c *v1alpha2.EtcdCluster) bool {
 	return f != nil && f.RetryTime == nil && f.Template == TemplateHash(Template(WithWantedVersion(c))) && changesOnlyVersion(c)
 }
 
-// RequestVersion sets spec.version, and skips the patches that would override it.
+// RequestVersion sets spec.version, skips the patches that would override it, and allows a downgrade.
 func RequestVersion(c *v1alpha2.EtcdCluster, version string) {
 	c.Spec.Version = version
+	if consent := MissingConsent(c, version); consent != "" {
+		metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationAllowDowngrade, consent)
+	}
 	for patch := patchedVersion(c, version); patch != version; patch = patchedVersion(c, version) {
 		metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationSkipPatches, strings.Join(append(SkippedPatches(c), patch), ","))
 	}

@@ -39,14 +39,6 @@ func applySize(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
 	}
 }
 
-// restartedAt returns when a user last requested a restart. Removing the annotation does not request one.
-func restartedAt(c *v1alpha2.EtcdCluster) string {
-	if at := c.Annotations[v1alpha2.AnnotationRestartedAt]; at != "" || c.Status.Template == nil {
-		return at
-	}
-	return c.Status.Template.RestartedAt
-}
-
 // Changes lists the fields in which a member differs from what its cluster asks for, by class and in the order of the
 // API.
 type Changes struct{ Live, Restart, Grow, Replace []string }
@@ -160,8 +152,12 @@ func WithoutFailedSettings(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 	return Target(c, !rolledBack && !refused)
 }
 
-// WantedVersion returns the version of etcd that c asks for. It is empty if the spec leaves it to the operator, and the
-// operator has not chosen one yet. With scheduled patches, it may be newer than spec.version.
+// WantedVersion returns the version of etcd that c asks for. It is empty if the spec leaves it to the operator, and the operator has not
+// chosen one yet. It is newer than spec.version after a scheduled patch, and while a downgrade lacks consent.
 func WantedVersion(c *v1alpha2.EtcdCluster) string {
-	return patchedVersion(c, cmp.Or(c.Spec.Version, chosenVersion(c), c.Status.WantedVersion))
+	version := cmp.Or(c.Spec.Version, chosenVersion(c), c.Status.WantedVersion)
+	if MissingConsent(c, version) != "" {
+		version = c.Status.Template.Version
+	}
+	return patchedVersion(c, version)
 }

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestMinorVersionIsUpgraded(t *testing.T) {
@@ -29,7 +30,13 @@ func TestMinorVersionIsUpgradedInMemory(t *testing.T) {
 	before := w.identity()
 	w.changeVersion("3.7.5")
 	w.Expect(w.identity().ClusterID).To(gomega.Equal(before.ClusterID))
-	w.expectVersionRefused("3.6.16", "an in-memory cluster cannot be downgraded")
+	starts := w.restartCounts()
+	w.change(withVersion("3.6.16")) // as in a rollback of Helm
+	w.await("the cluster keeps its version, and says why", func() {
+		w.Expect(condition(w.get(), v1alpha2.ConditionUpgradeReady)).To(gomega.MatchRegexp("^False DowngradeNotAllowed.*impossible"))
+	})
+	w.awaitReady(3)
+	w.Expect(w.restartCounts()).To(gomega.Equal(starts), "a container was restarted")
 	w.stopAndVerify(w.load)
 }
 
@@ -61,7 +68,7 @@ func (w *busyCluster) changeVersion(version string) {
 	size := int(w.get().Status.ReadyMembers)
 	from, stopped, began := w.get().Status.Version, w.watchStopped(), time.Now()
 	w.load.Journal.TakeGap()
-	w.change(withVersion(version))
+	w.change(func(o *v1alpha2.EtcdCluster) { resource.RequestVersion(o, version) })
 	w.awaitVersion(version, size)
 	w.t.Logf("etcd %s to %s with %d members: %.1f s, longest gap %d ms", from, version, size, time.Since(began).Seconds(),
 		w.load.Journal.TakeGap().Took.Milliseconds())

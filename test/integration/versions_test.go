@@ -25,7 +25,8 @@ func TestUnsupportedVersionChangeIsRefusedWithTheNextVersion(t *testing.T) {
 		{"two-down", "3.7.3", "3.7.3", "3.5.35", "set version to 3.6.18 first"},
 		{"old-patch", "3.5.10", "3.5.31", "3.6.16", ""}, // members get 3.5.37 first
 		{"old-patch-of-3-6", "3.6.10", "3.6.10", "3.7.3", ""},
-		{"old-target", "3.6.16", "3.6.16", "3.5.31", "set version to 3.5.37"},
+		{"rollback-to-an-old-patch", "3.6.16", "3.6.16", "3.5.31", ""}, // members keep their version
+		{"old-target", "3.5.35", "3.5.35", "3.5.31", "set version to 3.5.37"},
 		{"old-target-up", "3.5.35", "3.5.35", "3.6.0", "set version to 3.6.18"},
 		{"old-target-up-again", "3.6.16", "3.6.16", "3.7.1", "set version to 3.7.5"},
 		{"patch-too-far-down", "3.6.16", "3.6.16", "3.6.0", "set version to 3.6.18"},

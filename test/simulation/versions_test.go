@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -75,9 +76,13 @@ func (w *world) countAtVersion(version string) (n int) {
 	return n
 }
 
+// setVersion also allows a downgrade to the version.
 func (w *world) setVersion(version string) {
 	w.t.Helper()
-	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Version = version })
+	w.edit(func(c *v1alpha2.EtcdCluster) {
+		c.Spec.Version = version
+		metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationAllowDowngrade, fmt.Sprint(version, "-", c.Generation))
+	})
 }
 
 // crashAfterUpgrade returns a function that upgrades to version, and lets that version crash at every start once etcd has raised the

@@ -38,7 +38,8 @@ func upgradeCommand(s *cli.Session) *cobra.Command {
 The command first shows what the operator would do: the checks, the order of the members, and its first decision. With
 --plan, it stops there. Otherwise it asks for confirmation and sets spec.version, and the operator updates the members.
 If a member does not start with the new version, the operator rolls back. With --watch, the command waits for the
-rollout to finish. Scripts need --yes to skip the confirmation.
+rollout to finish. Scripts need --yes to skip the confirmation. For a downgrade, the command also sets the annotation
+that allows it.
 
 ` + previewExitCodes,
 		Example: `  kubectl etcd upgrade demo --to ` + newest + ` --plan

@@ -43,7 +43,8 @@ func canRevert(c *v1alpha2.EtcdCluster, next, earlier string) bool {
 	from, knowsNext := etcdversion.Parse(next)
 	to, knowsEarlier := etcdversion.Parse(earlier)
 	inMemory := c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-	return !knowsNext || !knowsEarlier || etcdversion.CheckChange(from, to, inMemory).Refusal == ""
+	isOneMinorBack := to.Major == from.Major && to.Minor+1 == from.Minor // it is accepted, and waits for consent
+	return !knowsNext || !knowsEarlier || isOneMinorBack || etcdversion.CheckChange(from, to, inMemory).Refusal == ""
 }
 
 // appliedVersion returns the version in the last "kubectl apply", or an empty string.

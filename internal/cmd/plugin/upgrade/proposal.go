@@ -92,9 +92,7 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 		Name:     desired.Name, Namespace: desired.Namespace,
 		FromVersion: o.Cluster.Spec.Version, ToVersion: desired.Spec.Version, Order: []MemberUpdate{},
 	}
-	if skipped := desired.Annotations[v1alpha2.AnnotationSkipPatches]; skipped != o.Cluster.Annotations[v1alpha2.AnnotationSkipPatches] {
-		p.Notes = append(p.Notes, "scheduled patches will skip "+skipped+": the command sets the annotation "+v1alpha2.AnnotationSkipPatches)
-	}
+	p.noteAnnotations(o.Cluster.Annotations, desired.Annotations)
 	if o.State == nil {
 		p.Notes = append(p.Notes, "cannot see the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))
 		return p
@@ -122,6 +120,16 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 		p.Refused = d.Reason + ": " + d.Message
 	}
 	return p
+}
+
+// noteAnnotations names the annotations that the command sets.
+func (p *Proposal) noteAnnotations(before, after map[string]string) {
+	if skip := v1alpha2.AnnotationSkipPatches; after[skip] != before[skip] {
+		p.Notes = append(p.Notes, "scheduled patches will skip "+after[skip]+": the command sets the annotation "+skip)
+	}
+	if allow := v1alpha2.AnnotationAllowDowngrade; after[allow] != before[allow] {
+		p.Notes = append(p.Notes, "a downgrade needs consent: the command sets the annotation "+allow+"="+after[allow])
+	}
 }
 
 // checkVersions checks whether etcd supports the change from the current version of each member, and sets Refused, Down and ViaVersion

@@ -170,6 +170,7 @@ func (r *rolloutOptions) readChanged(ctx context.Context, c *v1alpha2.EtcdCluste
 		return fmt.Errorf("get EtcdCluster: %w", err)
 	}
 	c.Spec.Version = resource.WantedVersion(c)
+	resource.AnnotateRestart(c)
 	desired := c.DeepCopy()
 	r.change(desired)
 	if !equality.Semantic.DeepEqual(c, desired) {
