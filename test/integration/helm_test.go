@@ -356,3 +356,23 @@ func TestTemplatesOfChartsHaveDifferentNames(t *testing.T) {
 		}
 	}
 }
+
+// Helm and Flux uninstall a release that has timed out.
+func TestHelmKeepsAClusterThatItHasAdopted(t *testing.T) {
+	h := newHelm(t)
+	create(t, object(t, "EtcdCluster", h.namespace, "shop", "{replicas: 3}"))
+	adopt := []string{"shop", clusterChart, "--take-ownership", "--set", "rootPassword=a-long-password"}
+	if isHelm4 {
+		adopt = append(adopt, "--force-conflicts")
+	}
+	h.run("", append([]string{"install"}, adopt...)...)
+	h.run("", append([]string{"upgrade"}, adopt...)...)
+	h.run("adopted EtcdCluster shop", "upgrade", "shop", clusterChart, "--set", "fullnameOverride=store")
+	h.run("", "install", "new", clusterChart)
+	h.run("", "upgrade", "new", clusterChart)
+	h.run("", "uninstall", "shop", "new")
+	err := kube.Get(t.Context(), client.ObjectKey{Namespace: h.namespace, Name: "shop-root"}, &corev1.Secret{})
+	if err != nil || h.cluster("shop") == nil || h.cluster("new") != nil {
+		t.Errorf("only the adopted cluster should stay, with its password: %v", err)
+	}
+}

@@ -62,9 +62,22 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- toYaml $auth -}}
 {{- end -}}
 
-{{- /* With these annotations, Helm, Argo CD and Flux keep a protected cluster, its passwords and its schedules. */}}
+{{- /* With these annotations, Helm, Argo CD and Flux keep a cluster, its passwords and its schedules. A cluster gets them if it is protected,
+or if it is older than the release: Helm and Flux uninstall a release that has timed out. */}}
 {{- define "etcd-cluster.keep" -}}
-{{- if (.Values.spec).deletionProtection -}}
+{{- $live := dict -}}
+{{- if .Capabilities.APIVersions.Has "etcd-operator.cozystack.io/v1alpha2" -}}
+{{- $live = include "etcd-cluster.name" . | lookup "etcd-operator.cozystack.io/v1alpha2" "EtcdCluster" .Release.Namespace -}}
+{{- end -}}
+{{- $annotations := dig "metadata" "annotations" dict $live -}}
+{{- $isForeign := ne (get $annotations "meta.helm.sh/release-name") .Release.Name -}}
+{{- if and $live (or .Release.IsInstall $isForeign (hasKey $annotations "etcd-operator.cozystack.io/adopted-by-helm")) -}}
+etcd-operator.cozystack.io/adopted-by-helm: "true"
+{{- if not (.Values.spec).deletionProtection }}
+helm.sh/resource-policy: keep
+{{- end }}
+{{- end }}
+{{- if (.Values.spec).deletionProtection }}
 argocd.argoproj.io/sync-options: Prune=false,Delete=false
 helm.sh/resource-policy: keep
 kustomize.toolkit.fluxcd.io/prune: disabled

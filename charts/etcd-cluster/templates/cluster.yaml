@@ -5,9 +5,13 @@ check: its release may have other clusters, whose names are not known here. */}}
 {{- range (lookup "etcd-operator.cozystack.io/v1alpha2" "EtcdCluster" .Release.Namespace "").items }}
 {{- $annotations := .metadata.annotations | default dict }}
 {{- if and (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) (ne .metadata.name $name)
-  (or (.spec).deletionProtection (ne (get $annotations "helm.sh/resource-policy") "keep")) (not .metadata.deletionTimestamp) }}
+  (or (.spec).deletionProtection (hasKey $annotations "etcd-operator.cozystack.io/adopted-by-helm")
+  (ne (get $annotations "helm.sh/resource-policy") "keep")) (not .metadata.deletionTimestamp) }}
 {{- if (.spec).deletionProtection }}
 {{- fail (printf "the new name %s would replace the protected EtcdCluster %s by an empty one: set fullnameOverride to its name" $name .metadata.name) }}
+{{- end }}
+{{- if hasKey $annotations "etcd-operator.cozystack.io/adopted-by-helm" }}
+{{- fail (printf "the new name %s would replace the adopted EtcdCluster %s by an empty one: set fullnameOverride to its name" $name .metadata.name) }}
 {{- end }}
 {{- $advice := "set fullnameOverride to its name. To keep it beside the new one, annotate it with helm.sh/resource-policy=keep" }}
 {{- fail (printf "the new name %s would delete EtcdCluster %s with its data: %s" $name .metadata.name $advice) }}

@@ -16,9 +16,9 @@ metadata:
   namespace: {{ $.Release.Namespace }}
   labels:
     {{- include "etcd-cluster.labels" $ | nindent 4 }}
-  {{- with include "etcd-cluster.keep" $ }}
+  {{- with include "etcd-cluster.keep" $ | fromYaml }}
   annotations:
-    {{- . | nindent 4 }}
+    {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
   {{- merge (dict "clusterRef" (dict "name" $cluster)) $schedule | toYaml | nindent 2 }}
