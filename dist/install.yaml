@@ -1119,6 +1119,32 @@ spec:
                                 maxLength: 63
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
+                              serverSideEncryption:
+                                description: ServerSideEncryption is requested for
+                                  each upload. Unset means the default of the bucket.
+                                properties:
+                                  algorithm:
+                                    description: Algorithm is AES256 for keys of the
+                                      store, or aws:kms.
+                                    enum:
+                                    - AES256
+                                    - aws:kms
+                                    - aws:kms:dsse
+                                    type: string
+                                  kmsKeyID:
+                                    description: KMSKeyID is the ID or ARN of the
+                                      key. Unset means the store's default.
+                                    maxLength: 2048
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                required:
+                                - algorithm
+                                type: object
+                                x-kubernetes-validations:
+                                - message: kmsKeyID needs the algorithm aws:kms
+                                  optionalOldSelf: true
+                                  rule: (!has(self.kmsKeyID) || self.algorithm !=
+                                    'AES256') || oldSelf.hasValue() && self == oldSelf.value()
                               serviceAccountName:
                                 description: 'ServiceAccountName is the ServiceAccount
                                   of the Pods that access the store. Only its identity
@@ -1423,12 +1449,14 @@ spec:
                 - message: extraArgs has a flag that endangers the data or can lock
                     members out, such as force-new-cluster, unsafe-no-fsync or tls-max-version
                   optionalOldSelf: true
-                  rule: (self.all(f, !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
+                  rule: (self.all(f, f == 'experimental-initial-corrupt-check' &&
+                    self[f] == 'true' || !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: 'extraArgs has a flag that has a field in spec.options:
                     use that field'
                   optionalOldSelf: true
-                  rule: (self.all(f, !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
+                  rule: (self.all(f, f == 'log-level' && self[f] in ['debug', 'info',
+                    'warn', 'error'] || !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: 'feature-gates must not name CompactHashCheck, InitialCorruptCheck,
                     AllAlpha or AllBeta: the operator manages the checks of the data'
@@ -2408,6 +2436,32 @@ spec:
                             maxLength: 63
                             pattern: ^[A-Za-z0-9._-]*$
                             type: string
+                          serverSideEncryption:
+                            description: ServerSideEncryption is requested for each
+                              upload. Unset means the default of the bucket.
+                            properties:
+                              algorithm:
+                                description: Algorithm is AES256 for keys of the store,
+                                  or aws:kms.
+                                enum:
+                                - AES256
+                                - aws:kms
+                                - aws:kms:dsse
+                                type: string
+                              kmsKeyID:
+                                description: KMSKeyID is the ID or ARN of the key.
+                                  Unset means the store's default.
+                                maxLength: 2048
+                                pattern: ^[!-~]+$
+                                type: string
+                            required:
+                            - algorithm
+                            type: object
+                            x-kubernetes-validations:
+                            - message: kmsKeyID needs the algorithm aws:kms
+                              optionalOldSelf: true
+                              rule: (!has(self.kmsKeyID) || self.algorithm != 'AES256')
+                                || oldSelf.hasValue() && self == oldSelf.value()
                           serviceAccountName:
                             description: 'ServiceAccountName is the ServiceAccount
                               of the Pods that access the store. Only its identity
@@ -4139,6 +4193,27 @@ spec:
                                 maxLength: 63
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
+                              serverSideEncryption:
+                                description: ServerSideEncryption is requested for
+                                  each upload. Unset means the default of the bucket.
+                                properties:
+                                  algorithm:
+                                    description: Algorithm is AES256 for keys of the
+                                      store, or aws:kms.
+                                    enum:
+                                    - AES256
+                                    - aws:kms
+                                    - aws:kms:dsse
+                                    type: string
+                                  kmsKeyID:
+                                    description: KMSKeyID is the ID or ARN of the
+                                      key. Unset means the store's default.
+                                    maxLength: 2048
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                required:
+                                - algorithm
+                                type: object
                               serviceAccountName:
                                 description: 'ServiceAccountName is the ServiceAccount
                                   of the Pods that access the store. Only its identity
@@ -5122,6 +5197,21 @@ spec:
                                 maxLength: 63
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
+                              serverSideEncryption:
+                                properties:
+                                  algorithm:
+                                    enum:
+                                    - AES256
+                                    - aws:kms
+                                    - aws:kms:dsse
+                                    type: string
+                                  kmsKeyID:
+                                    maxLength: 2048
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                required:
+                                - algorithm
+                                type: object
                               serviceAccountName:
                                 type: string
                             required:
@@ -5354,6 +5444,21 @@ spec:
                                 maxLength: 63
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
+                              serverSideEncryption:
+                                properties:
+                                  algorithm:
+                                    enum:
+                                    - AES256
+                                    - aws:kms
+                                    - aws:kms:dsse
+                                    type: string
+                                  kmsKeyID:
+                                    maxLength: 2048
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                required:
+                                - algorithm
+                                type: object
                               serviceAccountName:
                                 type: string
                             required:
@@ -5545,6 +5650,31 @@ spec:
                   - time
                   type: object
                 type: array
+              requests:
+                description: Requests are what annotations have asked for.
+                properties:
+                  downgrade:
+                    description: Downgrade is the minor version that members may go
+                      back to, until the spec asks for another one.
+                    type: string
+                  restartedAt:
+                    description: RestartedAt is a restart that is not finished.
+                    type: string
+                  skippedPatches:
+                    description: SkippedPatches is the last value of the annotation
+                      skip-patches.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  usedConsents:
+                    description: UsedConsents are the values that the annotation allow-downgrade
+                      has had.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
               restoredFrom:
                 description: RestoredFrom is the point of an archive, or the snapshot,
                   from which the current cluster ID began.
@@ -7350,16 +7480,16 @@ spec:
             before 3.5.32: set version to 3.5.37'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
             == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$'')
-            || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
-            oldSelf.status.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$'')
+            || oldSelf.status.?version.orValue(''none'').startsWith(''3.6.'') || (has(oldSelf.status.version)
+            && oldSelf.status.version.size() > 0 ? oldSelf.status.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$'')
             : has(oldSelf.spec.version) && oldSelf.spec.version.matches(''^3[.]5[.]([0-9]|[12][0-9]|3[01])$''))'
         - message: 'version: a running cluster cannot change to a patch of etcd 3.6
             before 3.6.11: set version to 3.6.18'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
             == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches(''^3[.]6[.]([0-9]|10)$'')
-            || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
-            oldSelf.status.version.matches(''^3[.]6[.]([0-9]|10)$'') : has(oldSelf.spec.version)
-            && oldSelf.spec.version.matches(''^3[.]6[.]([0-9]|10)$''))'
+            || oldSelf.status.?version.orValue(''none'').startsWith(''3.7.'') || (has(oldSelf.status.version)
+            && oldSelf.status.version.size() > 0 ? oldSelf.status.version.matches(''^3[.]6[.]([0-9]|10)$'')
+            : has(oldSelf.spec.version) && oldSelf.spec.version.matches(''^3[.]6[.]([0-9]|10)$''))'
         - message: 'version: a running cluster cannot change to a patch of etcd 3.7
             before 3.7.2: set version to 3.7.5'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
@@ -7367,18 +7497,6 @@ spec:
             || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
             oldSelf.status.version.matches(''^3[.]7[.][01]$'') : has(oldSelf.spec.version)
             && oldSelf.spec.version.matches(''^3[.]7[.][01]$''))'
-        - message: 'version: an in-memory cluster cannot be downgraded, because no
-            member can join during a downgrade of etcd: change storage.medium to ""
-            first'
-          rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
-            == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !(has(self.spec.storage.medium)
-            && self.spec.storage.medium == ''Memory'' && (self.spec.version.startsWith(''3.5.'')
-            && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
-            oldSelf.status.version.startsWith(''3.6.'') : has(oldSelf.spec.version)
-            && oldSelf.spec.version.startsWith(''3.6.'')) || self.spec.version.startsWith(''3.6.'')
-            && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
-            oldSelf.status.version.startsWith(''3.7.'') : has(oldSelf.spec.version)
-            && oldSelf.spec.version.startsWith(''3.7.''))))'
         - fieldPath: .spec.join
           message: join can be set only at creation, and removed only once status.join.reached
             is Own or status.quorumLoss is set. To abort while etcd is available,
@@ -9303,12 +9421,14 @@ spec:
                 - message: extraArgs has a flag that endangers the data or can lock
                     members out, such as force-new-cluster, unsafe-no-fsync or tls-max-version
                   optionalOldSelf: true
-                  rule: (self.all(f, !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
+                  rule: (self.all(f, f == 'experimental-initial-corrupt-check' &&
+                    self[f] == 'true' || !f.matches('^(experimental-)?(force-.*|unsafe-.*|strict-reconfig-check|pre-vote|initial-corrupt-check|memory-mlock|bootstrap-defrag-.*|enable-v2.*|v2-deprecation|.*-cert-allowed-.*|host-whitelist|tls-max-version)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: 'extraArgs has a flag that has a field in spec.options:
                     use that field'
                   optionalOldSelf: true
-                  rule: (self.all(f, !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
+                  rule: (self.all(f, f == 'log-level' && self[f] in ['debug', 'info',
+                    'warn', 'error'] || !f.matches('^(experimental-)?(quota-backend-bytes|auto-compaction-(mode|retention)|snapshot-(count|catchup-entries)|heartbeat-interval|election-timeout|log-level|max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|compaction-(batch-limit|sleep-interval)|backend-batch-(interval|limit)|grpc-keepalive-(min-time|interval|timeout)|watch-progress-notify-interval|warning-(apply|unary-request)-duration|(compact-hash|corrupt)-check-time|metrics|tls-min-version|cipher-suites|bcrypt-cost|auth-token-ttl)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: 'feature-gates must not name CompactHashCheck, InitialCorruptCheck,
                     AllAlpha or AllBeta: the operator manages the checks of the data'
@@ -10132,6 +10252,32 @@ spec:
                             maxLength: 63
                             pattern: ^[A-Za-z0-9._-]*$
                             type: string
+                          serverSideEncryption:
+                            description: ServerSideEncryption is requested for each
+                              upload. Unset means the default of the bucket.
+                            properties:
+                              algorithm:
+                                description: Algorithm is AES256 for keys of the store,
+                                  or aws:kms.
+                                enum:
+                                - AES256
+                                - aws:kms
+                                - aws:kms:dsse
+                                type: string
+                              kmsKeyID:
+                                description: KMSKeyID is the ID or ARN of the key.
+                                  Unset means the store's default.
+                                maxLength: 2048
+                                pattern: ^[!-~]+$
+                                type: string
+                            required:
+                            - algorithm
+                            type: object
+                            x-kubernetes-validations:
+                            - message: kmsKeyID needs the algorithm aws:kms
+                              optionalOldSelf: true
+                              rule: (!has(self.kmsKeyID) || self.algorithm != 'AES256')
+                                || oldSelf.hasValue() && self == oldSelf.value()
                           serviceAccountName:
                             description: 'ServiceAccountName is the ServiceAccount
                               of the Pods that access the store. Only its identity
@@ -10994,6 +11140,9 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=="Unavailable")].reason
+      name: Unavailable
+      type: string
     - jsonPath: .status.artifact.uri
       name: URI
       priority: 1
@@ -11356,6 +11505,32 @@ spec:
                         maxLength: 63
                         pattern: ^[A-Za-z0-9._-]*$
                         type: string
+                      serverSideEncryption:
+                        description: ServerSideEncryption is requested for each upload.
+                          Unset means the default of the bucket.
+                        properties:
+                          algorithm:
+                            description: Algorithm is AES256 for keys of the store,
+                              or aws:kms.
+                            enum:
+                            - AES256
+                            - aws:kms
+                            - aws:kms:dsse
+                            type: string
+                          kmsKeyID:
+                            description: KMSKeyID is the ID or ARN of the key. Unset
+                              means the store's default.
+                            maxLength: 2048
+                            pattern: ^[!-~]+$
+                            type: string
+                        required:
+                        - algorithm
+                        type: object
+                        x-kubernetes-validations:
+                        - message: kmsKeyID needs the algorithm aws:kms
+                          optionalOldSelf: true
+                          rule: (!has(self.kmsKeyID) || self.algorithm != 'AES256')
+                            || oldSelf.hasValue() && self == oldSelf.value()
                       serviceAccountName:
                         description: 'ServiceAccountName is the ServiceAccount of
                           the Pods that access the store. Only its identity in the
@@ -11560,6 +11735,7 @@ spec:
 
                     - Complete, Failed: the snapshot has ended.
                     - Drilling: a verification is running, or waits to begin.
+                    - Unavailable: the store no longer has the snapshot, or does not give it back.
                     - Verified: the result of verifications. True if the restored data matched, False if it did not. A later verification that cannot be completed does not change it.
                 items:
                   description: Condition contains details for one aspect of the current
@@ -12187,6 +12363,32 @@ spec:
                         maxLength: 63
                         pattern: ^[A-Za-z0-9._-]*$
                         type: string
+                      serverSideEncryption:
+                        description: ServerSideEncryption is requested for each upload.
+                          Unset means the default of the bucket.
+                        properties:
+                          algorithm:
+                            description: Algorithm is AES256 for keys of the store,
+                              or aws:kms.
+                            enum:
+                            - AES256
+                            - aws:kms
+                            - aws:kms:dsse
+                            type: string
+                          kmsKeyID:
+                            description: KMSKeyID is the ID or ARN of the key. Unset
+                              means the store's default.
+                            maxLength: 2048
+                            pattern: ^[!-~]+$
+                            type: string
+                        required:
+                        - algorithm
+                        type: object
+                        x-kubernetes-validations:
+                        - message: kmsKeyID needs the algorithm aws:kms
+                          optionalOldSelf: true
+                          rule: (!has(self.kmsKeyID) || self.algorithm != 'AES256')
+                            || oldSelf.hasValue() && self == oldSelf.value()
                       serviceAccountName:
                         description: 'ServiceAccountName is the ServiceAccount of
                           the Pods that access the store. Only its identity in the
@@ -12848,6 +13050,10 @@ rules:
   - storageclasses
   verbs:
   - get
+# The admission policies recognize the operator by this verb.
+- apiGroups: [etcd-operator.cozystack.io]
+  resources: [etcdmembers]
+  verbs: [operate]
 ---
 # Source: etcd-operator/templates/rbac-metrics.yaml
 # The operator uses these rights to authenticate and authorize clients that read its metrics.
@@ -12973,6 +13179,9 @@ metadata:
     app.kubernetes.io/name: etcd-operator
     app.kubernetes.io/version: dev
 rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     # The Lease of another shard shows whether it has stopped.
@@ -13081,16 +13290,21 @@ spec:
             - --metrics-bind-address=:8443
             - --zap-log-level=info
           env:
-            - name: OPERATOR_IMAGE
-              value: "localhost/etcd-operator:dev"
-            - name: PROTECT_DEFINITIONS
-              value: "true"
-            - name: OPERATOR_PODS
-              value: "etcd-operator-system:app.kubernetes.io/instance=etcd-operator,app.kubernetes.io/name=etcd-operator"
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            # Empty means the image of this container.
+            - name: OPERATOR_IMAGE
+              value: ""
+            - name: PROTECT_DEFINITIONS
+              value: "true"
+            - name: POD_LABEL_0
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['app.kubernetes.io/instance']"}}
+            - name: POD_LABEL_1
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['app.kubernetes.io/name']"}}
+            - name: OPERATOR_PODS
+              value: "$(POD_NAMESPACE):app.kubernetes.io/instance=$(POD_LABEL_0),app.kubernetes.io/name=$(POD_LABEL_1)"
             - name: GOGC
               value: "50"
             - name: GOMEMLIMIT
@@ -13170,7 +13384,7 @@ spec:
         - apiGroups: [coordination.k8s.io]
           resources: [leases]
           verbs: [get, create, update]
-          namespaces: ["etcd-operator-system"]
+          namespaces: ["*"]
 ---
 # Source: etcd-operator/templates/protection-dependents.yaml
 # A cluster with spec.deletionProtection keeps its namespace, backups and credentials. kubectl ignores the annotations that stop GitOps tools.
@@ -13211,11 +13425,13 @@ spec:
     # The garbage collector is not exempt: a Secret has to outlive a pruned owner, such as a SealedSecret.
     - name: is-not-by-a-controller
       expression: >-
-        !request.userInfo.username.startsWith("system:serviceaccount:etcd-operator-system:etcd-operator-shard-") &&
         !(request.userInfo.username in [
-        "system:serviceaccount:etcd-operator-system:etcd-operator",
         "system:serviceaccount:kube-system:namespace-controller",
-        "system:kube-controller-manager"])
+        "system:kube-controller-manager"]) &&
+        !(request.userInfo.username == "system:serviceaccount:etcd-operator-system:etcd-operator" ||
+        request.userInfo.username.startsWith("system:serviceaccount:etcd-operator-system:etcd-operator-shard-") ||
+        authorizer.group("etcd-operator.cozystack.io").resource("etcdmembers").check("operate").allowed() &&
+        !authorizer.group("etcd-operator.cozystack.io").resource("etcdmembers").check("anything").allowed())
   variables:
     - name: kind
       expression: request.resource.resource
@@ -13403,12 +13619,14 @@ spec:
       expression: >-
         request.resource.resource == "etcdclusters" &&
         request.userInfo.username == "system:serviceaccount:kube-system:generic-garbage-collector" ||
-        !request.userInfo.username.startsWith("system:serviceaccount:etcd-operator-system:etcd-operator-shard-") &&
         !(request.userInfo.username in [
-        "system:serviceaccount:etcd-operator-system:etcd-operator",
         "system:serviceaccount:kube-system:generic-garbage-collector",
         "system:serviceaccount:kube-system:namespace-controller",
-        "system:kube-controller-manager"])
+        "system:kube-controller-manager"]) &&
+        !(request.userInfo.username == "system:serviceaccount:etcd-operator-system:etcd-operator" ||
+        request.userInfo.username.startsWith("system:serviceaccount:etcd-operator-system:etcd-operator-shard-") ||
+        authorizer.group("etcd-operator.cozystack.io").resource("etcdmembers").check("operate").allowed() &&
+        !authorizer.group("etcd-operator.cozystack.io").resource("etcdmembers").check("anything").allowed())
   variables:
     - name: instead
       expression: >-

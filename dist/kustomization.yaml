@@ -4,13 +4,8 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [install.yaml]
+configurations: [kustomize-references.yaml]
 images:
 - name: localhost/etcd-operator
   newName: localhost/etcd-operator
   newTag: dev
-# Members run their launcher from the same image.
-replacements:
-- source: {kind: Deployment, name: etcd-operator, fieldPath: "spec.template.spec.containers.[name=manager].image"}
-  targets:
-  - select: {kind: Deployment, name: etcd-operator}
-    fieldPaths: ["spec.template.spec.containers.[name=manager].env.[name=OPERATOR_IMAGE].value"]

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 tools=bin/tools
 schemas=.testbed/schemas
 # These kinds belong to other operators, so the API server has no schemas for them. "make test-alerts" evaluates the alerts.
-others=PodMonitor,PrometheusRule,Certificate,DataStore,VerticalPodAutoscaler
+others=HelmRelease,PodMonitor,PrometheusRule,Certificate,DataStore,VerticalPodAutoscaler
 conform=("$tools/kubeconform" -strict -summary -skip "$others"
 	-schema-location "$schemas/{{.Group}}_{{.ResourceKind}}_{{.ResourceAPIVersion}}.json")
 

@@ -4,6 +4,7 @@
 #   etcd-operator-image-*.tar           the image for amd64 and arm64, as an OCI archive
 #   etcd-operator-*.tgz                 the chart of the operator; etcd-cluster-*.tgz is the chart of a cluster
 #   install.yaml, crds.yaml             the operator without Helm, and its CustomResourceDefinitions alone
+#   kustomize-references.yaml           tells Kustomize which fields name other objects
 #   kubectl-etcd_*, etcd-migrate_*      the programs for Linux, macOS and Windows; krew-etcd.yaml is the manifest for krew
 #   sbom.cdx.json, notes.md, checksums.txt
 #
@@ -56,5 +57,6 @@ bin/tools/release --version "$version" --registry "$REGISTRY" --repository "${RE
 chart=$out/etcd-operator-$version.tgz
 hack/render-chart.sh --set createNamespace=true "$chart" >"$out/install.yaml"
 hack/render-chart.sh --show-only 'templates/crds/*' "$chart" >"$out/crds.yaml"
+cp dist/kustomize-references.yaml "$out"
 (cd "$out" && sha256sum -- * >../checksums.txt && mv ../checksums.txt .)
 ls -l "$out"

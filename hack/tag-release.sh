@@ -16,10 +16,15 @@ if git rev-parse --quiet --verify "refs/tags/v$version" >/dev/null; then
 	echo "tag: v$version exists already: push it, or choose another version" >&2
 	exit 1
 fi
-sed -i -e "s|^  newName: .*|  newName: $registry/etcd-operator|" -e "s|^  newTag: .*|  newTag: \"$version\"|" dist/kustomization.yaml
+edit() { # file, script; BSD and GNU sed differ in -i
+	local edited
+	edited=$(sed "$2" "$1")
+	printf '%s\n' "$edited" >"$1"
+}
+edit dist/kustomization.yaml "s|^  newName: .*|  newName: $registry/etcd-operator|; s|^  newTag: .*|  newTag: \"$version\"|"
 # The changes in a release candidate stay under Unreleased, so that the notes of the final release have them too.
 if [[ $version != *-* ]] && ! grep -q "^## \[$version\]" CHANGELOG.md; then
-	sed -i "s|^## \[Unreleased\]$|&\n\n## [$version] - $(date -u +%F)|" CHANGELOG.md
+	edit CHANGELOG.md "/^## \[Unreleased\]$/{G;G;s|\$|## [$version] - $(date -u +%F)|;}"
 fi
 git diff --quiet || git commit --quiet --all --message "Release $version" # an interrupted run may have committed already
 git tag --annotate "v$version" --message "Release $version"

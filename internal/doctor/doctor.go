@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Subject is a cluster, with everything that the checks look at. Fields that could not be read are empty, and their checks find nothing.
@@ -30,6 +31,7 @@ type Subject struct {
 	Measurements      map[string]etcd.Measurements
 	Autoscaler        autoscaler.Found
 	MovedServices     []corev1.Service // the Services that a join has redirected to this cluster
+	Dangling          []string         // the objects that name the cluster, if it does not exist
 }
 
 // Severity says how soon a finding needs attention.
@@ -83,6 +85,12 @@ func (c Check) remediation(s *Subject) string {
 
 // Examine runs all checks. Findings are in the order of Checks, which begins with problems.
 func Examine(s *Subject) []Finding { return examine(s, nil) }
+
+// ExamineMissing returns the finding for a cluster that exists only as a name in some objects.
+func ExamineMissing(dangling []string) Finding {
+	check := Checks[Rank([]Finding{{Check: reasons.ClusterMissing}})]
+	return Finding{check.Name, check.Severity, check.evidence(&Subject{Dangling: dangling}), check.Remediation}
+}
 
 // examine runs all checks. If a check finds nothing, its entry in recorded, by check name, is used as the evidence.
 func examine(s *Subject, recorded map[string]string) []Finding {

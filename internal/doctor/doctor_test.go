@@ -246,6 +246,13 @@ var risks = map[string]func(*Subject){
 	"JoinOpen":     func(s *Subject) { s.Cluster.Spec.Join = &v1alpha2.JoinSpec{Stage: v1alpha2.JoinVote} },
 	"NoReadySpare": func(s *Subject) { s.PlannerInput.Spare.Wanted = true },
 	"EvenSize":     func(s *Subject) { s.PlannerInput.Want = 4 },
+	"WriteRefused": func(s *Subject) {
+		s.Cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionWriteRefused, Reason: "WriteRefused", Message: "no"}}
+	},
+	"DowngradeNotAllowed": func(s *Subject) {
+		s.Cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionUpgradeReady, Reason: "DowngradeNotAllowed", Message: "no"}}
+	},
+	"ClusterMissing": func(s *Subject) { s.Dangling = []string{"EtcdDefragPolicy tidy"} },
 }
 
 func TestEachCheckFindsItsRisk(t *testing.T) {

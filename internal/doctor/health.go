@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -114,6 +115,29 @@ func specNotMet(s *Subject) string {
 		return c.Message
 	}
 	return awaitsNode(s.PlannerInput)
+}
+
+func writeRefused(s *Subject) string {
+	return s.messageOf(v1alpha2.ConditionWriteRefused, reasons.WriteRefused)
+}
+
+func downgradeNotAllowed(s *Subject) string {
+	return s.messageOf(v1alpha2.ConditionUpgradeReady, reasons.DowngradeNotAllowed)
+}
+
+// messageOf returns the message of a condition of the cluster if that has the reason, or "".
+func (s *Subject) messageOf(condition, reason string) string {
+	if c := meta.FindStatusCondition(s.Cluster.Status.Conditions, condition); c != nil && c.Reason == reason {
+		return c.Message
+	}
+	return ""
+}
+
+func clusterMissing(s *Subject) string {
+	if len(s.Dangling) == 0 {
+		return ""
+	}
+	return "there is no such EtcdCluster, but these objects name it: " + strings.Join(s.Dangling, ", ")
 }
 
 // awaitsNode finds a Pod without a node that blocks a rollout or a new member. That need not set Stalled, because a node may still come.

@@ -6,6 +6,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/runtime/refusal"
 	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
@@ -35,6 +36,9 @@ func (d Dependencies) withClientChain(proxySecret *corev1.Secret) Dependencies {
 		// Create first provides the Secret with the proxy's credentials to a Pod that needs it.
 		d.Client = kube.WithSecretForPods(d.Client, d.APIReader, proxySecret)
 	}
+
+	// A refused write counts for the refusal.Tracker.
+	d.Client = refusal.Watch(d.Client)
 
 	// Get returns errDisabled for a disabled cluster.
 	d.APIReader = &disablingReader{d.APIReader}

@@ -28,6 +28,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/refusal"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
@@ -58,6 +59,7 @@ type Operator struct {
 
 	settings Settings
 	deps     Dependencies
+	refusals *refusal.Tracker
 }
 
 // New returns an operator with empty in-memory state. It does no I/O and starts no goroutine.
@@ -66,6 +68,7 @@ func New(s Settings, d Dependencies) *Operator {
 	s.Proxy, proxySecret = resource.HideProxyCredentials(s.Proxy)
 	d = d.withClientChain(proxySecret)
 	o := &Operator{Observer: newObserver(s, d), settings: s, deps: d}
+	o.refusals = &refusal.Tracker{Cache: d.Client, Recorder: d.Recorder, Now: d.Clock.Now}
 	o.wireMembers(s, d)
 	o.wireAccess(s, d)
 	o.wireBackups(s, d)
@@ -97,7 +100,7 @@ func (o *Operator) wireMembers(s Settings, d Dependencies) {
 		Rollouts:     o.newLimiter(s.Limits.Rollouts, cluster.RunningRollouts),
 		Moves:        o.newLimiter(plan.MaxMoves, cluster.RunningMoves),
 
-		ShutdownDelay: s.ShutdownDelay, DefaultNetworkPolicy: s.OperatorPods != nil,
+		ShutdownDelay: s.ShutdownDelay, DefaultNetworkPolicy: s.OperatorPods != nil, Refusals: o.refusals,
 	}
 	o.Member = &member.Reconciler{
 		Client: d.Client, APIReader: d.APIReader, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now,
@@ -109,7 +112,7 @@ func (o *Operator) wireMembers(s Settings, d Dependencies) {
 		Client: d.Client, Observer: o.Observer, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Period: s.ConsistencyInterval,
 	}
 	o.Defrag = &defrag.Reconciler{Client: d.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now}
-	o.DefragPolicy = &defrag.PolicyReconciler{Client: d.Client, ObserveCluster: o.Observer.ObserveCluster, Now: d.Clock.Now}
+	o.DefragPolicy = &defrag.PolicyReconciler{Client: d.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now}
 	o.CRDProtection = &crdprotection.Reconciler{Client: d.Client}
 }
 

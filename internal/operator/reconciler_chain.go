@@ -22,6 +22,9 @@ type chain struct {
 func (o *Operator) newChain(c controllerSpec) (ch chain) {
 	r := c.reconciler
 
+	// Report the writes that Kubernetes keeps refusing.
+	r = o.refusals.Wrap(c.name, c.kind, r)
+
 	// Skip a cluster of operator 0.5 until its adoption has come far enough.
 	if mayRun, waits := awaitsLegacyAdoption[c.name]; waits {
 		r = legacyadoption.Await(o.deps.Client, mayRun, r)

@@ -90,3 +90,14 @@ imagePullSecrets:
 {{- printf "release %s in namespace %s" $release $namespace -}}
 {{- end -}}
 {{- end -}}
+
+{{- /* A CEL expression: the request comes from the operator or a shard. Kustomize renames ServiceAccounts, but not inside expressions. So a
+verb that only the operator's ClusterRole names counts too. Administrators have all verbs, and so also one that no role names. */ -}}
+{{- define "etcd-operator.isOperator" -}}
+{{- $prefix := printf "system:serviceaccount:%s:" .Release.Namespace -}}
+{{- $members := `authorizer.group("etcd-operator.cozystack.io").resource("etcdmembers")` -}}
+(request.userInfo.username == "{{ $prefix }}{{ include "etcd-operator.serviceAccount" . }}" ||
+request.userInfo.username.startsWith("{{ $prefix }}etcd-operator-shard-") ||
+{{ $members }}.check("operate").allowed() &&
+!{{ $members }}.check("anything").allowed())
+{{- end -}}

@@ -112,8 +112,13 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
           env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            # Empty means the image of this container.
             - name: OPERATOR_IMAGE
-              value: {{ include "etcd-operator.image" . | quote }}
+              value: ""
             {{- with .Values.etcdImageRepository }}
             - name: ETCD_IMAGE_REPOSITORY
               value: {{ . | quote }}
@@ -130,18 +135,15 @@ spec:
             - name: PROTECT_DEFINITIONS
               value: "true"
             {{- end }}
+            {{- /* The values come from the Pod, because Kustomize may change its namespace and labels. */}}
             {{- $labels := list }}
-            {{- range $key, $value := include "etcd-operator.selector" . | fromYaml }}
-            {{- $labels = printf "%s=%v" $key $value | append $labels }}
+            {{- range $i, $key := include "etcd-operator.selector" . | fromYaml | keys | sortAlpha }}
+            {{- $labels = printf "%s=$(POD_LABEL_%d)" $key $i | append $labels }}
+            - name: POD_LABEL_{{ $i }}
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ $key }}']"}}
             {{- end }}
             - name: {{ if .Values.networkPolicy.forClusters }}NETWORK_POLICY_OPERATOR{{ else }}OPERATOR_PODS{{ end }}
-              value: {{ printf "%s:%s" .Release.Namespace (join "," $labels) | quote }}
-            {{- if .Values.leaderElection }}
-            - name: POD_NAME
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            - name: POD_NAMESPACE
-              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-            {{- end }}
+              value: {{ join "," $labels | printf "$(POD_NAMESPACE):%s" | quote }}
             - name: GOGC
               value: {{ .Values.goGC | quote }}
             {{- if .Values.goMemLimit }}

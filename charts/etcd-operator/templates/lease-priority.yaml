@@ -24,5 +24,5 @@ spec:
         - apiGroups: [coordination.k8s.io]
           resources: [leases]
           verbs: [get, create, update]
-          namespaces: [{{ .Release.Namespace | quote }}]
+          namespaces: ["*"]
 {{- end }}

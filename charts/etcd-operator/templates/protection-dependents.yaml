@@ -1,7 +1,6 @@
 {{- include "etcd-operator.values" . }}
 {{- if .Values.protection.enabled }}
 {{- $name := printf "%s-protection-dependents" (include "etcd-operator.name" .) }}
-{{- $operator := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "etcd-operator.serviceAccount" .) }}
 # A cluster with spec.deletionProtection keeps its namespace, backups and credentials. kubectl ignores the annotations that stop GitOps tools.
 # The API server evaluates this policy once for each EtcdCluster in the namespace of the object, which it passes as params.
 # For the deletion of a namespace, it takes the EtcdClusters in that namespace.
@@ -37,11 +36,10 @@ spec:
     # The garbage collector is not exempt: a Secret has to outlive a pruned owner, such as a SealedSecret.
     - name: is-not-by-a-controller
       expression: >-
-        !request.userInfo.username.startsWith("system:serviceaccount:{{ .Release.Namespace }}:etcd-operator-shard-") &&
         !(request.userInfo.username in [
-        {{ $operator | quote }},
         "system:serviceaccount:kube-system:namespace-controller",
-        "system:kube-controller-manager"])
+        "system:kube-controller-manager"]) &&
+        {{- include "etcd-operator.isOperator" . | print "!" | nindent 8 }}
   variables:
     - name: kind
       expression: request.resource.resource

@@ -1,7 +1,6 @@
 {{- include "etcd-operator.values" . }}
 {{- if .Values.protection.enabled }}
 {{- $name := printf "%s-protection" (include "etcd-operator.name" .) }}
-{{- $operator := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "etcd-operator.serviceAccount" .) }}
 # The operator removes a member from etcd before it deletes the member's data. This policy rejects deletions by hand, which skip that step,
 # unless an annotation allows them. It also rejects the deletion of EtcdClusters with spec.deletionProtection, or in a join.
 apiVersion: admissionregistration.k8s.io/v1
@@ -48,12 +47,11 @@ spec:
       expression: >-
         request.resource.resource == "etcdclusters" &&
         request.userInfo.username == "system:serviceaccount:kube-system:generic-garbage-collector" ||
-        !request.userInfo.username.startsWith("system:serviceaccount:{{ .Release.Namespace }}:etcd-operator-shard-") &&
         !(request.userInfo.username in [
-        {{ $operator | quote }},
         "system:serviceaccount:kube-system:generic-garbage-collector",
         "system:serviceaccount:kube-system:namespace-controller",
-        "system:kube-controller-manager"])
+        "system:kube-controller-manager"]) &&
+        {{- include "etcd-operator.isOperator" . | print "!" | nindent 8 }}
   variables:
     - name: instead
       expression: >-

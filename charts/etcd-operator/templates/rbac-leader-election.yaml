@@ -1,5 +1,6 @@
 {{- include "etcd-operator.values" . }}
-{{- if .Values.leaderElection }}
+{{- /* An operator with watchNamespaces needs this Role to read its own Pod, even without leader election. */}}
+{{- if or .Values.leaderElection .Values.watchNamespaces }}
 {{- $name := printf "%s-leader-election" (include "etcd-operator.name" .) }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -9,6 +10,10 @@ metadata:
   labels:
     {{- include "etcd-operator.labels" . | nindent 4 }}
 rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get]
+  {{- if .Values.leaderElection }}
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     # The Lease of another shard shows whether it has stopped.
@@ -28,6 +33,7 @@ rules:
   - apiGroups: ["", events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -10,6 +10,10 @@ metadata:
     {{- include "etcd-operator.labels" . | nindent 4 }}
 rules:
 {{ toYaml $rules }}
+# The admission policies recognize the operator by this verb.
+- apiGroups: [etcd-operator.cozystack.io]
+  resources: [etcdmembers]
+  verbs: [operate]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

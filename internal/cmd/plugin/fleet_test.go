@@ -48,7 +48,7 @@ func TestThousandClustersTakeFewRequestsAndTheWorstComeFirst(t *testing.T) {
 	for command, want := range map[string]struct {
 		requests int
 		order    string
-	}{"status": {3, "down forgotten degraded demo"}, "doctor": {8, "down degraded forgotten crowded"}} {
+	}{"status": {3, "down forgotten degraded demo"}, "doctor": {9, "down degraded forgotten crowded"}} {
 		env, requests := fleetOf(999), 0
 		env.readError = func() error { requests++; return nil }
 		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "tenant-0007", Name: "nightly"}}

@@ -20,8 +20,10 @@ func ListedImages(ctx context.Context, reader client.Reader) etcdversion.Images 
 	}
 	var lists []string
 	for i := range pods.Items {
-		if pod := &pods.Items[i]; kube.IsReady(pod) && variableOf(pod, "OPERATOR_IMAGE") != "" { // other operators have the same label
-			lists = append(lists, variableOf(pod, "ETCD_IMAGES"))
+		pod := &pods.Items[i]
+		if _, isOwn := variableOf(pod, "OPERATOR_IMAGE"); isOwn && kube.IsReady(pod) { // other operators have the same label
+			list, _ := variableOf(pod, "ETCD_IMAGES")
+			lists = append(lists, list)
 		}
 	}
 	if len(slices.Compact(lists)) != 1 {
@@ -31,11 +33,11 @@ func ListedImages(ctx context.Context, reader client.Reader) etcdversion.Images 
 	return images
 }
 
-func variableOf(pod *corev1.Pod, name string) string {
+func variableOf(pod *corev1.Pod, name string) (value string, isSet bool) {
 	for _, c := range pod.Spec.Containers {
 		if i := slices.IndexFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name == name }); i >= 0 {
-			return c.Env[i].Value
+			return c.Env[i].Value, true
 		}
 	}
-	return ""
+	return "", false
 }

@@ -346,3 +346,23 @@ func TestOperatorSecretCannotRequestACertificate(t *testing.T) {
 		t.Errorf("Secret demo-ca was changed: it has %v and %v", slices.Sorted(maps.Keys(s.Data)), s.Annotations)
 	}
 }
+
+func TestSecretOfAMissingClusterSaysSo(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, autoTLS(90*day, 900*day))
+	cluster := w.cluster()
+	kubetest.Must(t, w.store.Delete(t.Context(), cluster))
+	w.requestCertificate("shop", nil)
+	w.settle()
+	if got := w.secret("shop").Annotations[v1alpha2.AnnotationCertificateRefused]; got != "EtcdCluster demo does not exist" {
+		t.Fatalf("got %q", got)
+	}
+	cluster.ResourceVersion = ""
+	kubetest.Must(t, w.store.Create(t.Context(), cluster))
+	w.settle()
+	w.startMembers()
+	w.runAll()
+	if got := w.secret("shop").Annotations[v1alpha2.AnnotationCertificateRefused]; got != "" {
+		t.Errorf("with the cluster, it says %q", got)
+	}
+}

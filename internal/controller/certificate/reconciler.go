@@ -83,7 +83,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	s, err := r.readState(ctx, r.Client, r.Names, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
 		r.warnings.forget(req.NamespacedName)
-		return reconcile.Result{}, nil
+		return r.reportMissingCluster(ctx, req.NamespacedName)
 	}
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("read the state of the cluster: %w", err)

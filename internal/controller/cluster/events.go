@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // maxMessageBytes leaves space for the rule in the note of an Event, which is limited to 1024 bytes.
@@ -59,9 +60,9 @@ func (r *Reconciler) recordTimedOutStep(c *v1alpha2.EtcdCluster, d plan.Decision
 	}
 }
 
-// recordSpaceEvents records an Event when a volume turns out too small for the quota or the WAL, and when etcd has run out
-// of space.
-func (r *Reconciler) recordSpaceEvents(before, after *v1alpha2.EtcdCluster) {
+// recordConditionEvents records an Event when a volume turns out too small for the quota or the WAL, when etcd has run out
+// of space, and when a downgrade lacks consent.
+func (r *Reconciler) recordConditionEvents(before, after *v1alpha2.EtcdCluster) {
 	newMessage := func(kind, reason string) (string, bool) {
 		now := meta.FindStatusCondition(after.Status.Conditions, kind)
 		was := meta.FindStatusCondition(before.Status.Conditions, kind)
@@ -82,6 +83,9 @@ func (r *Reconciler) recordSpaceEvents(before, after *v1alpha2.EtcdCluster) {
 		if message, ok := newMessage(v1alpha2.ConditionVolumeGrowthBlocked, reason); ok {
 			r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, reason, "Observe", "%s", message)
 		}
+	}
+	if message, ok := newMessage(v1alpha2.ConditionUpgradeReady, reasons.DowngradeNotAllowed); ok {
+		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, reasons.DowngradeNotAllowed, "Observe", "%s", message)
 	}
 	if message, ok := newMessage(v1alpha2.ConditionAvailable, v1alpha2.ReasonNoSpaceAlarm); ok {
 		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, v1alpha2.ReasonNoSpaceAlarm, "Observe", "%s", message)

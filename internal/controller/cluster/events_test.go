@@ -31,8 +31,8 @@ func TestAQuotaNearTheVolumeSizeSetsAConditionAndRecordsOneEvent(t *testing.T) {
 	}
 	recorder := events.NewFakeRecorder(2)
 	r := &Reconciler{Recorder: recorder}
-	r.recordSpaceEvents(before, s.Cluster)
-	r.recordSpaceEvents(s.Cluster, s.Cluster) // a later reconcile, in which the condition is already set
+	r.recordConditionEvents(before, s.Cluster)
+	r.recordConditionEvents(s.Cluster, s.Cluster) // a later reconcile, in which the condition is already set
 	if len(recorder.Events) != 1 {
 		t.Errorf("%d Events, want 1", len(recorder.Events))
 	}
@@ -52,7 +52,7 @@ func TestANoSpaceAlarmRecordsOneEvent(t *testing.T) {
 		observed := with(healthyCluster(3), func(c *plan.Cluster) { c.Alarms, c.Members[1].DBSize = []plan.Alarm{{ID: 1}}, 1 })
 		before := s.Cluster.DeepCopy()
 		s.Cluster.Status = buildStatus(s, observed, plan.Next(observed), noon)
-		r.recordSpaceEvents(before, s.Cluster)
+		r.recordConditionEvents(before, s.Cluster)
 	}
 	if len(recorder.Events) != 1 {
 		t.Fatalf("%d Events, want 1", len(recorder.Events))
@@ -68,7 +68,7 @@ func TestASmallVolumeIsReportedBeforeTheClusterHasFormed(t *testing.T) {
 	before := s.Cluster.DeepCopy()
 	s.Cluster.Status = buildStatus(s, observed, plan.Next(observed), noon)
 	recorder := events.NewFakeRecorder(2)
-	(&Reconciler{Recorder: recorder}).recordSpaceEvents(before, s.Cluster)
+	(&Reconciler{Recorder: recorder}).recordConditionEvents(before, s.Cluster)
 	close(recorder.Events)
 	if event := <-recorder.Events; !strings.HasPrefix(event, "Warning SmallVolume") || !strings.HasSuffix(event, "at least 768Mi") {
 		t.Errorf("the Event is %q, want a warning with the size that is needed", event)

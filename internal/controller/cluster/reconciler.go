@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/refusal"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
@@ -49,6 +50,7 @@ type Reconciler struct {
 	Observer *observe.Observer
 	Recorder events.EventRecorder
 	Metrics  Metrics
+	Refusals *refusal.Tracker // of all controllers; may be nil
 	Now      func() time.Time
 
 	OperatorImage, EtcdRepository string // images of the startup check

@@ -12,7 +12,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
 // checkRefusal retries a rollout that Kubernetes had rejected, if a dry run of a new member passes. Any failed dry run only postpones the
@@ -56,4 +58,10 @@ func (r *Reconciler) podIntent(c *v1alpha2.EtcdCluster) resource.PodIntent {
 		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs, Proxy: r.Proxy,
 		EtcdImages: resource.ClusterImages(r.EtcdImages, c),
 	}
+}
+
+func (r *Reconciler) setWriteRefused(c *v1alpha2.EtcdCluster) {
+	message := observe.OneLine(r.Refusals.Of(client.ObjectKeyFromObject(c)))
+	conditions := condition.NewWriter(&c.Status.Conditions, c.Generation, r.Now())
+	conditions.SetWhile(v1alpha2.ConditionWriteRefused, message != "", reasons.WriteRefused, message)
 }

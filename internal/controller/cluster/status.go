@@ -38,6 +38,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 	s.Cluster.Status = buildStatus(s, observed, d, r.Now())
 	r.setImage(s)
 	r.syncTimes.record(s)
+	r.setWriteRefused(s.Cluster)
 	r.setRisks(ctx, s, observed)
 	if equality.Semantic.DeepEqual(before.Status, s.Cluster.Status) {
 		return nil
@@ -45,7 +46,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 	if err := client.IgnoreNotFound(kube.PatchStatus(ctx, r.Client, before, s.Cluster)); err != nil {
 		return err
 	}
-	r.recordSpaceEvents(before, s.Cluster)
+	r.recordConditionEvents(before, s.Cluster)
 	r.recordRemediationEvents(before, observed)
 	if !d.Advances() {
 		r.recordTransition(ctx, before, s.Cluster, d)
@@ -67,6 +68,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 		return st // the members of version 0.5 of the operator cannot be queried yet, so keep the status that it wrote
 	}
 	st.Observed = resource.ObservedSpec(s.Cluster)
+	st.Requests = resource.RecordRequests(s.Cluster)
 	clients, _ := s.Objects[plan.ClientService].(*corev1.Service)
 	st.ExternalEndpoints = resource.ExternalEndpoints(s.Cluster, clients)
 	st.Selector = selectorOf(s.Cluster, observed)

@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -32,6 +33,7 @@ const policyKind = "EtcdDefragPolicy"
 type PolicyReconciler struct {
 	Client         client.Client
 	ObserveCluster func(context.Context, types.NamespacedName) (plan.Cluster, error)
+	Recorder       events.EventRecorder
 	Now            func() time.Time
 }
 
@@ -48,7 +50,9 @@ func (r *PolicyReconciler) Reconcile(ctx context.Context, req reconcile.Request)
 	after := policy.DeepCopy()
 	next, err := r.advance(ctx, after, defrags)
 	if err == nil && !equality.Semantic.DeepEqual(policy.Status, after.Status) {
-		err = kube.PatchStatus(ctx, r.Client, policy, after)
+		if err = kube.PatchStatus(ctx, r.Client, policy, after); err == nil {
+			warnOfMissingCluster(r.Recorder, policy, policy.Status.Conditions, after.Status.Conditions)
+		}
 	}
 	return reconcile.Result{RequeueAfter: next}, client.IgnoreNotFound(err)
 }

@@ -7,8 +7,10 @@ import (
 	"testing"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -28,6 +30,8 @@ type world struct {
 	store   client.Client
 	now     time.Time
 	cluster plan.Cluster
+	missing bool // the cluster does not exist
+	events  *events.FakeRecorder
 }
 
 func newWorld(t *testing.T, policy v1alpha2.EtcdDefragPolicySpec) *world {
@@ -40,6 +44,7 @@ func newWorld(t *testing.T, policy v1alpha2.EtcdDefragPolicySpec) *world {
 	w := &world{t: t, now: two, cluster: plan.Cluster{Want: 1, ClusterID: 1, HasMemberList: true,
 		Members: []plan.Member{{Name: "a", Health: plan.Serves}}}}
 	w.fragment()
+	w.events = events.NewFakeRecorder(10)
 	w.store = kubetest.NewClientBuilder().WithStatusSubresource(&v1alpha2.EtcdDefrag{}, &v1alpha2.EtcdDefragPolicy{}).
 		WithObjects(o).Build()
 	return w
@@ -51,13 +56,16 @@ func (w *world) fragment() {
 }
 
 func (w *world) observe(context.Context, types.NamespacedName) (plan.Cluster, error) {
+	if w.missing {
+		return plan.Cluster{}, apierrors.NewNotFound(schema.GroupResource{}, "demo")
+	}
 	return w.cluster, nil
 }
 
 // reconcile runs the policy until it has nothing left to do now, and returns the names of its EtcdDefrags and its reason.
 func (w *world) reconcile() (names []string, reason string) {
 	w.t.Helper()
-	r := &PolicyReconciler{Client: w.store, ObserveCluster: w.observe, Now: func() time.Time { return w.now }}
+	r := &PolicyReconciler{Client: w.store, ObserveCluster: w.observe, Recorder: w.events, Now: func() time.Time { return w.now }}
 	key := types.NamespacedName{Namespace: "ns", Name: "tidy"}
 	for range 5 {
 		if _, err := r.Reconcile(w.t.Context(), reconcile.Request{NamespacedName: key}); err != nil {
@@ -189,5 +197,14 @@ func TestPolicyHasAWindowWithAnyDeadline(t *testing.T) {
 		w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{Schedule: "0 2 * * *", StartingDeadlineSeconds: &seconds})
 		w.now = two.Add(time.Minute)
 		w.expect("in the window", v1alpha2.ReasonDefragmenting, "tidy-20260301-020000")
+	}
+}
+
+func TestPolicyWarnsOnceOfAMissingCluster(t *testing.T) {
+	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{})
+	w.missing = true
+	w.expect("without a cluster", v1alpha2.ReasonClusterMissing)
+	if n := len(w.events.Events); n != 1 || !strings.HasPrefix(<-w.events.Events, "Warning ClusterMissing") {
+		t.Errorf("got %d Events, want one Warning", n)
 	}
 }

@@ -4,7 +4,10 @@ import (
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -54,8 +57,18 @@ func (r *Reconciler) publish(ctx context.Context, before, after *v1alpha2.EtcdDe
 			kind = corev1.EventTypeWarning
 		}
 		r.Recorder.Eventf(before, nil, kind, ready.Reason, "Defragment", "%s", ready.Message)
+	} else {
+		warnOfMissingCluster(r.Recorder, before, before.Status.Conditions, after.Status.Conditions)
 	}
 	return nil
+}
+
+// warnOfMissingCluster records a Warning when the condition Ready begins to say that the cluster does not exist.
+func warnOfMissingCluster(recorder events.EventRecorder, o runtime.Object, before, after []metav1.Condition) {
+	was, ready := meta.FindStatusCondition(before, v1alpha2.ConditionReady), meta.FindStatusCondition(after, v1alpha2.ConditionReady)
+	if ready != nil && ready.Reason == v1alpha2.ReasonClusterMissing && (was == nil || was.Reason != ready.Reason) {
+		recorder.Eventf(o, nil, corev1.EventTypeWarning, ready.Reason, "Defragment", "%s", ready.Message)
+	}
 }
 
 const roleLeader, roleFollower = "leader", "follower"

@@ -25,6 +25,7 @@ func Command(getenv func(string) string) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("load the Kubernetes client configuration: %w", err)
 			}
+			bypassProxy(cfg, getenv)
 			return Run(cmd.Context(), cfg, o)
 		},
 	}

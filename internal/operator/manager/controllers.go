@@ -14,7 +14,7 @@ import (
 )
 
 func addControllers(ctx context.Context, mgr ctrl.Manager, o Options, leaseNamespace string) error {
-	settings, err := o.resolve(mgr)
+	settings, err := o.resolve(ctx, mgr)
 	if err != nil {
 		return err
 	}
@@ -37,11 +37,14 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options, leaseNames
 }
 
 // resolve returns the settings, including those that are derived from flags or from the platform.
-func (o *Options) resolve(mgr ctrl.Manager) (operator.Settings, error) {
+func (o *Options) resolve(ctx context.Context, mgr ctrl.Manager) (operator.Settings, error) {
 	s := o.Settings
 	s.ShardName = o.Shard.name()
 	platformIDs, err := resolveUserIDs(mgr.GetRESTMapper(), o.PlatformUserIDs)
 	if err != nil {
+		return s, err
+	}
+	if s.OperatorImage, err = o.ownImage(ctx, mgr.GetAPIReader()); err != nil {
 		return s, err
 	}
 	s.PlatformChoosesIDs = platformIDs == "true"

@@ -19,7 +19,7 @@ const leaderLabel = "etcd-operator.cozystack.io/leads"
 // labelLeader labels the Pod of this process once it leads. Before that, it removes the label, which the same Pod may
 // have from an earlier start of its container.
 func labelLeader(mgr ctrl.Manager, o Options) error {
-	if o.PodName == "" {
+	if o.PodName == "" || !o.LeaderElect {
 		return nil
 	}
 	pod := &corev1.Pod{}

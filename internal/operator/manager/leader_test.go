@@ -30,7 +30,7 @@ func TestOnlyTheLeaderIsLabelled(t *testing.T) {
 	pod := &corev1.Pod{}
 	pod.Namespace, pod.Name, pod.Labels = "system", "operator-a", map[string]string{leaderLabel: "true"}
 	c := &candidate{api: kubetest.NewClient(pod), elected: make(chan struct{})}
-	if err := labelLeader(c, Options{PodNamespace: pod.Namespace, PodName: pod.Name}); err != nil {
+	if err := labelLeader(c, Options{PodNamespace: pod.Namespace, PodName: pod.Name, LeaderElect: true}); err != nil {
 		t.Fatal(err)
 	}
 	if r, ok := c.added.(manager.LeaderElectionRunnable); !ok || r.NeedLeaderElection() {

@@ -41,8 +41,7 @@ type Options struct {
 	LeaderElect bool
 	// LeaderElectionNamespace is the namespace of the Lease; empty means the namespace of the Pod.
 	LeaderElectionNamespace string
-	// PodName and PodNamespace identify the operator's own Pod, which has a label while it leads; empty disables the
-	// label.
+	// PodName and PodNamespace identify the operator's own Pod. It has the operator's image, and a label while it leads.
 	PodName, PodNamespace string
 	// ImageList is the text that Validate reads into EtcdImages.
 	ImageList string
@@ -75,7 +74,7 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	fs.StringVar(&o.ClusterDomain, "cluster-domain", o.ClusterDomain,
 		"DNS domain of the Kubernetes cluster, for the full names in certificates; members are addressed by names that end in .svc")
 	fs.StringVar(&o.OperatorImage, "operator-image", getenv("OPERATOR_IMAGE"),
-		"image of the operator; member Pods copy the etcd launcher from it (OPERATOR_IMAGE)")
+		"image from which member Pods copy the etcd launcher; empty means that of the operator's Pod (OPERATOR_IMAGE)")
 	fs.StringVar(&o.EtcdImageRepository, "etcd-image-repository", cmp.Or(getenv("ETCD_IMAGE_REPOSITORY"), o.EtcdImageRepository),
 		"etcd image without its tag; the tag comes from spec.version, for example v3.6.16 (ETCD_IMAGE_REPOSITORY)")
 	fs.StringVar(&o.ImageList, "etcd-images", getenv("ETCD_IMAGES"),
@@ -124,7 +123,7 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 // Validate returns an error that lists all invalid options. It also sets EtcdImages.
 func (o *Options) Validate() error {
 	var errs []error
-	if o.OperatorImage == "" {
+	if o.OperatorImage == "" && o.PodName == "" {
 		errs = append(errs, errors.New(
 			"set --operator-image or OPERATOR_IMAGE to the operator's own image: member Pods copy the etcd launcher from it"))
 	}

@@ -119,6 +119,10 @@ func (r *runner) login(ctx context.Context, o *remote.Observation, args []string
 }
 
 func (r *runner) runEtcdctl(ctx context.Context, o *remote.Observation, pod *corev1.Pod, args []string) error {
+	if c, err := parseEtcdctl(args); err == nil && c.is(0, "snapshot") && c.is(1, "save") {
+		return fmt.Errorf("etcdctl would save the file in the member's Pod, where it fills the volume, and can be neither fetched nor deleted: "+
+			"use kubectl etcd -n %s snapshot save %s FILE", o.Cluster.Namespace, o.Cluster.Name)
+	}
 	passesInput := readsInput(args)
 	named := namesUser(args)
 	args, password, err := r.login(ctx, o, args)

@@ -25,7 +25,7 @@ func doctorCommand(s *cli.Session) *cobra.Command {
 		Long: fmt.Sprintf(`Check a cluster for problems and risks: %d checks of its members, nodes, disks, network, certificates, versions and
 backups. Without a name, check all clusters of the namespace, and show the worst first. For more than %d clusters, use
 the recorded status instead of querying the members. Also list the PVCs of deleted clusters, with the command that
-deletes them.
+deletes them, and the objects that name a cluster which does not exist.
 
 Exit codes:
   0  no problem and no warning
@@ -35,7 +35,8 @@ Exit codes:
   kubectl etcd doctor -A
   kubectl etcd doctor demo -o json | jq '.items[].findings[].check'`,
 		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; without a name, `list` on `etcdclusters`. Without these permissions, " +
-			"some checks are skipped: `list` on `etcdsnapshotschedules`, `etcddefragpolicies`, core `resourcequotas` and core `nodes`"),
+			"some checks are skipped: `list` on `etcdsnapshotschedules`, `etcddefragpolicies`, " +
+			"and core `resourcequotas`, `nodes` and `secrets`"),
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			list, err := examineAll(cmd.Context(), s, args, all, live)

@@ -72,11 +72,13 @@ func (l *ReportList) addClusters(ctx context.Context, s *cli.Session, obs *remot
 	if err != nil {
 		return err
 	}
+	lists := remote.ShareLists(obs.Reader, namespace)
 	if live || len(clusters) <= maxLive {
 		l.addLive(ctx, s, obs, clusters)
 	} else {
-		l.addRecorded(ctx, remote.ShareLists(obs.Reader, namespace), clusters, s.Clock.Now())
+		l.addRecorded(ctx, lists, clusters, s.Clock.Now())
 	}
+	l.addMissing(ctx, lists, clusters, namespace)
 	l.addRetained(ctx, obs.Reader, clusters, client.InNamespace(namespace))
 	slices.SortStableFunc(l.Items, func(a, b Report) int { return cmp.Compare(a.rank(), b.rank()) })
 	return ctx.Err()

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdflags"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -69,7 +70,7 @@ func redactFlags(pod *corev1.Pod) {
 			}
 			for i := launcherEnd + 1; i < len(words); i++ {
 				flag, _, hasValue := strings.Cut(words[i], "=")
-				if hasValue && resource.FlagRefusal(strings.TrimLeft(flag, "-"), "") == "" {
+				if hasValue && etcdflags.FlagRefusal(strings.TrimLeft(flag, "-"), "") == "" {
 					words[i] = flag + "=(cut)"
 				}
 			}

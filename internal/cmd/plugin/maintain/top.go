@@ -74,7 +74,8 @@ With --keys, it watches a follower for 10 seconds, and shows the writes by direc
 
 With --clients, it shows who sent the slow requests of the last 10 minutes, the client with the most data first. It reads the
 logs of the members, also those from before a crash. etcd logs only requests that took more than 300 ms (or more than
-spec.options.warningUnaryRequestDuration), and no watches.
+spec.options.warningUnaryRequestDuration), and neither watches nor RangeStream, with which Kubernetes 1.37 lists from
+etcd 3.7. REQUESTS/S counts those too.
 
 Both show their result once, and print no values.`
 

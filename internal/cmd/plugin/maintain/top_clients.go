@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -60,8 +61,11 @@ func showClients(ctx context.Context, s *cli.Session, name string, f topFlags) e
 		return err
 	}
 	logs := &logSearch{Session: s, since: f.since, slow: slowThreshold(c)}
-	if o := c.Spec.Options; o != nil && o.LogLevel == "error" {
+	if o := resource.OptionsOf(c); o != nil && o.LogLevel == "error" {
 		logs.notes = append(logs.notes, "spec.options.logLevel is error, so etcd logs no slow requests: set it to warn or info")
+	}
+	if !etcdversion.IsOlder(resource.WantedVersion(c), "3.7") {
+		logs.notes = append(logs.notes, "etcd does not log RangeStream, which Kubernetes 1.37 uses for lists")
 	}
 	if err := logs.readAll(ctx, members); err != nil {
 		return err
