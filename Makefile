@@ -147,6 +147,10 @@ lint-manifests: $(TESTBED) $(TOOLS)/helm $(TOOLS)/kubeconform $(TOOLS)/actionlin
 vulnerabilities: $(TOOLS)/govulncheck ## Fail if the programs call code with a known vulnerability; VULNDB=file:///path takes a local database
 	$(TOOLS)/govulncheck -tags=$(TAGS) $(addprefix -db=,$(VULNDB)) ./cmd/...
 
+.PHONY: new-patches
+new-patches: ## Fail if etcd has a patch that the operator does not know, and print the edit to make
+	go run ./test/newpatches $$(go list -m -versions go.etcd.io/etcd/server/v3)
+
 .PHONY: test-unit
 test-unit: $(GOTESTSUM) ## Run the unit tests
 	$(TEST) -timeout 30m $(UNIT_PACKAGES)

@@ -1,4 +1,4 @@
-# Runs "make test-full" each night, with one job for each suite, and looks for known vulnerabilities.
+# Runs "make test-full" each night, with one job for each suite, and looks for known vulnerabilities and new patches of etcd.
 name: Nightly
 on:
   schedule:
@@ -7,13 +7,17 @@ on:
 permissions:
   contents: read
 jobs:
-  vulnerabilities:
+  news:
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [vulnerabilities, new-patches]
     runs-on: ubuntu-24.04
     container: golang:1.26-bookworm
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: git config --global --add safe.directory "$PWD"
-      - run: make vulnerabilities
+      - run: make ${{ matrix.target }}
   suites:
     runs-on: ubuntu-24.04
     outputs:
