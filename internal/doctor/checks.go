@@ -23,7 +23,8 @@ var Checks = []Check{
 	{"Recovering", Problem, "The operator replaces the members. Follow it: `kubectl etcd status CLUSTER -w`",
 		requestIs(observe.RequestRunning)},
 
-	{"WriteRefused", Warning, "Correct the quota, policy, webhook or permission. Until then, repairs and changes may not finish.", writeRefused},
+	{"WriteRefused", Warning, "Correct the quota, policy, webhook or permission. Until then, repairs and changes may not finish.",
+		writeRefused},
 	{"ClusterMissing", Warning, "Correct the cluster's name in these objects, or delete them. " +
 		"Under Kustomize, use `kustomize-references.yaml`.", clusterMissing},
 	{"DowngradeNotAllowed", Warning, "Make the manifest agree with the members. A cluster that is recreated from it cannot read their data.",

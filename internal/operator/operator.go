@@ -112,7 +112,9 @@ func (o *Operator) wireMembers(s Settings, d Dependencies) {
 		Client: d.Client, Observer: o.Observer, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Period: s.ConsistencyInterval,
 	}
 	o.Defrag = &defrag.Reconciler{Client: d.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now}
-	o.DefragPolicy = &defrag.PolicyReconciler{Client: d.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now}
+	o.DefragPolicy = &defrag.PolicyReconciler{
+		Client: d.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now,
+	}
 	o.CRDProtection = &crdprotection.Reconciler{Client: d.Client}
 }
 

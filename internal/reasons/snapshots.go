@@ -42,9 +42,11 @@ var snapshots = []Reason{
 		"Choose another name or prefix, or use `generateName`. The object may be a backup: `kubectl etcd restore --from` accepts its URI."},
 	{ReadBackDiffers, "The stored data differs from the data that was sent.", "Check the store and the network: one of them changes data."},
 	{SnapshotMissing, "The object or file of the snapshot is no longer in the store.",
-		"That is normal after a lifecycle rule, or if a backup tool has recreated an expired EtcdSnapshot. Otherwise find out what deletes data."},
+		"That is normal after a lifecycle rule, or if a backup tool has recreated an expired EtcdSnapshot. " +
+			"Otherwise find out what deletes data."},
 	{SnapshotCold, "The object is in a cold storage class, such as Glacier or Azure's archive tier, and cannot be read.",
-		"Restore it in the store, then run `kubectl etcd snapshot verify`. Keep such lifecycle rules away from backups that you may need at once."},
+		"Restore it in the store, then run `kubectl etcd snapshot verify`. " +
+			"Keep such lifecycle rules away from backups that you may need at once."},
 	{ObjectLocked, "A retention policy or a hold of the bucket forbids the deletion.",
 		"Wait until the lock ends. Make the schedule's retention longer than the lock."},
 	{SnapshotDamaged, "The stored data is incomplete or damaged.", "Do not rely on this snapshot. Take another one."},

@@ -42,8 +42,9 @@ func TestChartIsValidWithAllSettings(t *testing.T) {
 		{"CustomResourceDefinitions can be installed separately", []string{"crds.enabled=false"}, "CustomResourceDefinition", 0},
 		{"the namespace is created on request", []string{"createNamespace=true"}, "Namespace", 1},
 		{"a mirror may have a port", []string{"etcdImageRepository=registry.example:5000/mirror/etcd"}, "Deployment", 1},
-		{"each watched namespace gets a Role", // under another name, because server-side apply cannot change a Deployment to Recreate
-			[]string{"watchNamespaces={default,kube-system}", "leaderElection=false", "replicas=1", "fullnameOverride=alone"}, "Role", 2},
+		// This has another name, because server-side apply cannot change a Deployment to Recreate.
+		{"each watched namespace gets a Role, and the operator one to read its Pod",
+			[]string{"watchNamespaces={default,kube-system}", "leaderElection=false", "replicas=1", "fullnameOverride=alone"}, "Role", 3},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
 			var args []string

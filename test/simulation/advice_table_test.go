@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	policyv1 "k8s.io/api/policy/v1"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
@@ -45,6 +47,9 @@ var adviceCases = []adviceCase{
 	{"StandbyUnfit", created("standby: true, bootstrap: {restore: {" + otherArchive + "}}, auth: " + rootLogin + ", " + serverTLS),
 		sets("auth.enabled", "false")},
 
+	{"WriteRefused", given("", refuseBudget), does("Correct the quota, policy", func(a *admin) { a.validate = nil })},
+	{"DowngradeNotAllowed", inOrder(given("version: 3.7.5"), edit("version", "3.6.18")),
+		does("agree with the members", edit("version", "3.7.5"))},
 	{"RecoveryPending", given("", slowRestore), runs("recover")},
 	{"RecoveryRefused", given("", edit("recovery.token", "quorum-other-1")), runs("recover")},
 	{"RecoveryFailed remove", given("", failedRestore), sets("recovery", "null")},
@@ -160,6 +165,7 @@ var adviceNotFollowed = map[string][]string{
 	},
 	"the advice only says what the operator does":                    {"Recovering", "RemedyFailed"},
 	"the advice prevents the next gap, and nothing fills a past one": {"ArchiveGaps"},
+	"each case has a cluster":                                        {"ClusterMissing"},
 	"all nodes share one clock":                                      {"ClocksApart"},
 }
 
@@ -171,6 +177,8 @@ func quotaOfPVCs(n int) action        { return func(a *admin) { a.storage.claimQ
 func autoscalerIn(mode string) action { return func(a *admin) { a.sizes.recommend(mode, "1Gi") } }
 func clientsWrite(rate int64) action  { return func(a *admin) { a.writesPerSecond = rate } }
 func keysTake(mib int64) action       { return databaseHas(mib, mib) }
+
+func refuseBudget(a *admin) { a.refuseAndDelete(&policyv1.PodDisruptionBudget{}, demo.Name) }
 
 func twoNodes(a *admin) { a.must(a.store.Delete(a.t.Context(), newNode("node-c"))) }
 func noSpace(a *admin)  { a.must(a.kubelet.processes[0].RaiseAlarm(etcd.AlarmNoSpace)) }

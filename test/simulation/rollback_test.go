@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"errors"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -20,12 +22,6 @@ import (
 // replace does what a rollback of Helm and "kubectl replace" do: the manifest's version and annotations are all that remains.
 func (w *world) replace(version string, annotations map[string]string) {
 	w.edit(func(c *v1alpha2.EtcdCluster) { c.Spec.Version, c.Annotations = version, annotations })
-}
-
-func (w *world) runFor(d time.Duration) {
-	for end := w.clock.Now().Add(d); w.clock.Now().Before(end); w.clock.Step(5 * time.Second) {
-		w.turn()
-	}
 }
 
 // expectWithheldDowngrade returns the annotation that the status advises.
@@ -100,20 +96,25 @@ func TestSkippedPatchStaysSkippedWithoutItsAnnotation(t *testing.T) {
 	}
 }
 
+// refuseAndDelete deletes an object, and lets admission refuse its kind.
+func (w *world) refuseAndDelete(object client.Object, name string) {
+	object.SetNamespace(demo.Namespace)
+	object.SetName(name)
+	w.must(w.store.Delete(w.t.Context(), object))
+	w.validate = func(o client.Object) error {
+		if reflect.TypeOf(o) == reflect.TypeOf(object) {
+			return apierrors.NewForbidden(schema.GroupResource{}, o.GetName(), errors.New("a policy says no"))
+		}
+		return nil
+	}
+}
+
 func TestEachWriteThatKeepsBeingRefusedIsReported(t *testing.T) {
-	for kind, object := range map[string]client.Object{"Service": &corev1.Service{}, "ConfigMap": &corev1.ConfigMap{}} {
+	for kind, object := range map[string]client.Object{"Service": &corev1.Service{}, "PodDisruptionBudget": &policyv1.PodDisruptionBudget{}} {
 		t.Run(kind, func(t *testing.T) {
 			w := newWorld(t, 1)
 			running(3, "")(w)
-			object.SetNamespace(demo.Namespace)
-			object.SetName(demo.Name + map[string]string{"Service": "-client", "ConfigMap": "-connection"}[kind])
-			w.validate = func(o client.Object) error {
-				if o.GetName() == object.GetName() {
-					return apierrors.NewForbidden(schema.GroupResource{}, o.GetName(), errors.New("a policy says no"))
-				}
-				return nil
-			}
-			w.must(w.store.Delete(t.Context(), object))
+			w.refuseAndDelete(object, demo.Name+map[string]string{"Service": "-client"}[kind])
 			w.runFor(2 * time.Minute)
 			st := w.cluster().Status
 			c := meta.FindStatusCondition(st.Conditions, "WriteRefused")

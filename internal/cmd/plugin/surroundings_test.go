@@ -16,7 +16,8 @@ import (
 func TestDoctorNamesTheObjectsOfAMissingCluster(t *testing.T) {
 	s := demoState(3)
 	publishStatus(s, time.Minute)
-	named := metav1.ObjectMeta{Namespace: s.Cluster.Namespace, Name: "app", Labels: map[string]string{v1alpha2.LabelClientCertificateOf: "other"}}
+	named := metav1.ObjectMeta{Namespace: s.Cluster.Namespace, Name: "app"}
+	named.Labels = map[string]string{v1alpha2.LabelClientCertificateOf: "other"}
 	other := corev1.LocalObjectReference{Name: "other"}
 	out, _ := testEnv{state: s, objects: []client.Object{
 		&corev1.Secret{ObjectMeta: named},

@@ -289,7 +289,8 @@ func TestAVolumeTooSmallForEtcdIsReported(t *testing.T) {
 		w.settle()
 		message := w.member().Status.Failure.Message
 		hint := "spec.storage.size is " + size + " and should be at least 192Mi"
-		if w.failure() != v1alpha2.FailureDiskFull || strings.Contains(message, hint) != tooSmall || strings.Contains(message, "any file") == tooSmall {
+		if w.failure() != v1alpha2.FailureDiskFull || strings.Contains(message, hint) != tooSmall ||
+			strings.Contains(message, "any file") == tooSmall {
 			t.Errorf("%s: %s %q", size, w.failure(), message)
 		}
 	}

@@ -246,7 +246,9 @@ func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) backup.ScheduledSnapshot {
 	}
 	_, planned.Copied = resource.OriginOf(snapshot)
 	unavailable := inventory.Unavailable(snapshot)
-	planned.Unavailable = backup.Unavailable{Reason: unavailable.Reason, Message: unavailable.Message, Since: unavailable.LastTransitionTime.Time}
+	planned.Unavailable = backup.Unavailable{
+		Reason: unavailable.Reason, Message: unavailable.Message, Since: unavailable.LastTransitionTime.Time,
+	}
 	if ready := meta.FindStatusCondition(snapshot.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
 		planned.Message = ready.Message
 	}

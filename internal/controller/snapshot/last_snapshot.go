@@ -99,7 +99,8 @@ func newestSnapshots(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot) (last
 	return last, verified
 }
 
-// countsForCluster reports whether a snapshot is complete, sound, available, not being deleted, and not of a previous cluster with this name.
+// countsForCluster reports whether a snapshot is complete, sound, available, not being deleted, and not of a previous cluster with
+// this name.
 func countsForCluster(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	return s.Spec.ClusterRef.Name == c.Name && s.Status.Phase == v1alpha2.SnapshotComplete && s.DeletionTimestamp.IsZero() &&
 		resource.IsAncestor(c, s) && inventory.RecordedMark(s).IsSound() && inventory.Unavailable(s).Reason == ""

@@ -68,5 +68,6 @@ func (s Schedule) unavailableCondition() (progress.Condition, bool) {
 	if complete := s.Completed(); len(complete) > 0 {
 		newest = complete[len(complete)-1]
 	}
-	return progress.Waiting.Because(newest.Unavailable.Reason, "the newest snapshot cannot be restored: "+newest.Unavailable.Message), !newest.isAvailable()
+	why := newest.Unavailable
+	return progress.Waiting.Because(why.Reason, "the newest snapshot cannot be restored: "+why.Message), !newest.isAvailable()
 }

@@ -30,7 +30,8 @@ func TestOnlyALastingRefusalOfARealWriteWarnsOnce(t *testing.T) {
 	tracker := &refusal.Tracker{Cache: cache, Recorder: recorder, Now: func() time.Time { return now }}
 	after := func(d time.Duration, options ...client.CreateOption) string {
 		now = now.Add(d)
-		_, err := tracker.Wrap("member", &v1alpha2.EtcdMember{}, reconcile.Func(func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
+		kind := &v1alpha2.EtcdMember{}
+		_, err := tracker.Wrap("member", kind, reconcile.Func(func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
 			_ = writer.Create(ctx, &corev1.Pod{ObjectMeta: member.ObjectMeta}, options...) // controllers may go on without it
 			return reconcile.Result{}, nil
 		})).Reconcile(t.Context(), reconcile.Request{NamespacedName: client.ObjectKeyFromObject(member)})

@@ -163,7 +163,9 @@ func TestListingsShowColdStorageClasses(t *testing.T) {
 
 // The bucket's policy denies new objects without the headers. S3 itself refuses them for a part, and for the completion.
 func TestUploadsAskForServerSideEncryption(t *testing.T) {
-	for _, sse := range []v1alpha2.S3Encryption{{Algorithm: "AES256"}, {Algorithm: "aws:kms"}, {Algorithm: "aws:kms", KMSKeyID: "alias/etcd"}} {
+	for _, sse := range []v1alpha2.S3Encryption{
+		{Algorithm: "AES256"}, {Algorithm: "aws:kms"}, {Algorithm: "aws:kms", KMSKeyID: "alias/etcd"},
+	} {
 		g := NewWithT(t)
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			_, _ = io.Copy(io.Discard, r.Body)

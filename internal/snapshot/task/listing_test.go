@@ -16,7 +16,8 @@ func TestListingsOfALargePrefixAreSmallAndTogetherCoverIt(t *testing.T) {
 		}
 	}
 	for seed := 0; len(want) > 0; seed++ {
-		text, err := task.Report{Listing: task.NewListing(fmt.Sprint(seed), stored, func(p task.Presence) bool { return p == task.Cold })}.Encode()
+		isCold := func(p task.Presence) bool { return p == task.Cold }
+		text, err := task.Report{Listing: task.NewListing(fmt.Sprint(seed), stored, isCold)}.Encode()
 		if err != nil || len(text) > 1000 || seed > 200 {
 			t.Fatalf("listing %d has %d bytes, and %d names are left: %v", seed, len(text), len(want), err)
 		}

@@ -52,6 +52,7 @@ func (l *ReportList) addMissing(ctx context.Context, from client.Reader, cluster
 		delete(naming, client.ObjectKeyFromObject(&clusters[i]))
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(naming), func(a, b client.ObjectKey) int { return cmp.Compare(a.String(), b.String()) }) {
-		l.Items = append(l.Items, Report{Name: key.Name, Namespace: key.Namespace, Findings: []doctor.Finding{doctor.ExamineMissing(naming[key])}})
+		finding := doctor.ExamineMissing(naming[key])
+		l.Items = append(l.Items, Report{Name: key.Name, Namespace: key.Namespace, Findings: []doctor.Finding{finding}})
 	}
 }
