@@ -43,6 +43,8 @@ nameReference:
   - {kind: EtcdSnapshotSchedule, path: spec/destination/gcs/credentialsSecretRef/name}
   - {kind: EtcdSnapshotSchedule, path: spec/destination/s3/credentialsSecretRef/name}
   - {kind: EtcdSnapshotSchedule, path: spec/destination/s3/caSecretRef/name}
+  - {kind: DataStore, path: spec/tlsConfig/clientCertificate/certificate/secretReference/name}
+  - {kind: DataStore, path: spec/tlsConfig/clientCertificate/privateKey/secretReference/name}
 - kind: ServiceAccount
   fieldSpecs:
   - {kind: EtcdCluster, path: spec/serviceAccountName}

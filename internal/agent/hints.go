@@ -2,6 +2,7 @@ package agent
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/permission"
@@ -73,7 +74,7 @@ const maxMessage = 1000
 func errorMessage(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reason, err error) string {
 	text, hint := permission.Explain(err).Error(), ""
 	if h := hintFor(kind, at, reason); h != "" && kind != task.Fetch && kind != task.Reach {
-		hint = "; " + h
+		text, hint = strings.TrimSuffix(text, "."), "; "+h
 	}
 	const cut = "..."
 	if limit := maxMessage - len(hint); len(text) > limit {

@@ -290,3 +290,15 @@ func TestARevertedServiceNamesTheFieldAndTheWayToChangeIt(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// Otherwise the last member loses the new options before it restarts, again and again.
+func TestTranslatedOptionsThatAMemberHasNeedNoStartupCheck(t *testing.T) {
+	s := healthyState()
+	s.Cluster.Spec.Version = "3.7.5"
+	s.Cluster.Status.Template = new(resource.Template(s.Cluster))
+	s.Cluster.Spec.ExtraArgs = map[string]string{"log-level": "debug"}
+	s.Members[0].Object.Spec = resource.Member(s.Cluster, resource.MemberIntent{Ordinal: 1}).Spec
+	if s.Rollout(plan.RolloutChoice{}).needsStartupCheck() {
+		t.Error("the check would be repeated")
+	}
+}

@@ -29,7 +29,7 @@ func (ro *RolloutObserver) needsStartupCheck() bool {
 	isGiven := func(m *Member) bool {
 		return m.Object.Spec.Version == asked.Spec.Version &&
 			resource.CheckedExtras(resource.TemplateOf(m.Object)) == resource.CheckedExtras(resource.Template(asked)) &&
-			equality.Semantic.DeepEqual(m.Object.Spec.Options, asked.Spec.Options)
+			equality.Semantic.DeepEqual(m.Object.Spec.Options, resource.OptionsOf(asked))
 	}
 	return ro.cluster.Status.Template != nil && !slices.ContainsFunc(ro.members, isGiven) &&
 		resource.NeedsStartupCheck(resource.Target(ro.cluster, false), asked)

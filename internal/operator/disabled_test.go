@@ -30,7 +30,7 @@ func operatorSeeing(cached, live string) *Operator {
 	}
 	return New(Settings{ProtectDefinitions: true}, Dependencies{
 		Client: store(cached), APIReader: store(live), Clock: clock.RealClock{},
-		process: Process{Shard: &shard.Reconciler{Client: store(cached)}},
+		process: Process{Shard: &shard.Reconciler{Name: v1alpha2.DefaultShard, Client: store(cached)}},
 	})
 }
 

@@ -35,6 +35,18 @@ func TestEveryControllerStaysInItsShard(t *testing.T) {
 	}
 }
 
+func TestSecretsOfAMissingClusterReachTheCertificateController(t *testing.T) {
+	o, ran := operatorSeeing("", ""), false
+	c := controllerSpec{name: "certificate", kind: &v1alpha2.EtcdCluster{}}
+	c.reconciler = reconcile.Func(func(context.Context, reconcile.Request) (reconcile.Result, error) {
+		ran = true
+		return reconcile.Result{}, nil
+	})
+	if _, err := o.newChain(c).outer.Reconcile(t.Context(), requestFor("missing")); err != nil || !ran {
+		t.Errorf("ran: %t, %v", ran, err)
+	}
+}
+
 func TestOnlyExistingControllersAwaitALegacyAdoption(t *testing.T) {
 	all := operatorSeeing("", "").Controllers()
 	for name := range awaitsLegacyAdoption {

@@ -293,3 +293,17 @@ func TestEstimateFollowsTheLastStartOfThePods(t *testing.T) {
 		t.Errorf("three restarts take %d seconds", got)
 	}
 }
+
+func TestUpgradeToTheRunningVersionEndsAWithheldDowngrade(t *testing.T) {
+	for command, want := range map[string]string{"upgrade demo --to 3.7.3 --yes": "3.7.3", "restart demo --yes": "3.6.12"} {
+		s, c := demoState(3), &v1alpha2.EtcdCluster{}
+		s.Cluster.Spec.Version = "3.6.12"
+		publishStatus(s, 0)
+		out, err := testEnv{state: s, inspect: func(kube client.Client) {
+			_ = kube.Get(t.Context(), client.ObjectKeyFromObject(s.Cluster), c)
+		}}.run(t, strings.Fields(command)...)
+		if err != nil || c.Spec.Version != want {
+			t.Errorf("%s leaves the version %s, want %s: %v: %s", command, c.Spec.Version, want, err, out)
+		}
+	}
+}

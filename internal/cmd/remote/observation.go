@@ -18,7 +18,9 @@ import (
 // Observation is the result of observing a cluster once.
 type Observation struct {
 	At      time.Time
-	Cluster *v1alpha2.EtcdCluster
+	Cluster *v1alpha2.EtcdCluster // its spec has the version that members should run
+
+	WithheldVersion string // the stored spec.version, if that is a downgrade without consent
 
 	// Unreachable is the reason why no member could be reached, or nil. If it is set, do not rely on Decision or on the health of
 	// members: only the Kubernetes objects in Cluster and State are known.

@@ -52,6 +52,9 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	if err != nil {
 		return nil, err
 	}
+	if resource.MissingConsent(c, c.Spec.Version) != "" {
+		o.WithheldVersion = c.Spec.Version
+	}
 	o.Cluster.Spec.Version = resource.WantedVersion(o.Cluster)
 	o.OperatorAbsentFor = OperatorAbsence(ctx, obs.Reader, c, o.At)
 	lenient := &lenientReader{Reader: obs.Reader}

@@ -38,6 +38,9 @@ func ClusterOf(o client.Object) (key types.NamespacedName, known bool) {
 
 // Guard wraps the reconciler of one controller, so that it acts only on objects whose cluster this shard owns.
 type Guard struct {
+	// AdmitsMissing lets the default shard reconcile the name of an EtcdCluster that does not exist.
+	AdmitsMissing bool
+
 	shard      *Reconciler
 	kind       reflect.Type
 	next       reconcile.Reconciler
@@ -78,7 +81,7 @@ func (g *Guard) Reconcile(ctx context.Context, req reconcile.Request) (reconcile
 		gates.forget(last.cluster, queued)
 	}
 	if apierrors.IsNotFound(err) {
-		return g.lastReconcile(ctx, req, last)
+		return g.reconcileMissing(ctx, req, last)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -91,6 +94,14 @@ func (g *Guard) Reconcile(ctx context.Context, req reconcile.Request) (reconcile
 	token := fencingToken{
 		shard: g.shard.Name, kind: g.kind, object: req.NamespacedName, cluster: cluster, uid: uid, apiReader: g.shard.APIReader,
 	}
+	return g.next.Reconcile(context.WithValue(ctx, fencingTokenKey{}, token), req)
+}
+
+func (g *Guard) reconcileMissing(ctx context.Context, req reconcile.Request, last admission) (reconcile.Result, error) {
+	if !g.AdmitsMissing || g.shard.Name != v1alpha2.DefaultShard {
+		return g.lastReconcile(ctx, req, last)
+	}
+	token := fencingToken{shard: g.shard.Name, kind: g.kind, object: req.NamespacedName, cluster: req.NamespacedName}
 	return g.next.Reconcile(context.WithValue(ctx, fencingTokenKey{}, token), req)
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -46,7 +47,7 @@ func (p *LocationFlags) AddFlags(cmd *cobra.Command) {
 // addUploadFlags adds the flags of a command that writes to the store.
 func (p *LocationFlags) addUploadFlags(cmd *cobra.Command) {
 	p.AddFlags(cmd)
-	p.flags.StringVar(&p.sse, "sse", "", "Server-side encryption to request from S3: AES256 or aws:kms (default: that of the bucket)")
+	p.flags.StringVar(&p.sse, "sse", "", "Server-side encryption to request from S3: AES256, aws:kms or aws:kms:dsse (default: the bucket's)")
 	p.flags.StringVar(&p.sseKey, "sse-kms-key-id", "", "ID or ARN of the key for --sse aws:kms")
 }
 
@@ -229,6 +230,8 @@ func (p *LocationFlags) applyToS3(at *v1alpha2.S3Location) error {
 	setGiven(p, "ca", &at.CASecretRef, secretNamed(ca))
 	setGiven(p, "ca", &at.CAKey, key)
 	switch {
+	case !slices.Contains([]string{"", "AES256", "aws:kms", "aws:kms:dsse"}, p.sse):
+		return fmt.Errorf("--sse %s is not AES256, aws:kms or aws:kms:dsse", p.sse)
 	case p.sseKey != "" && !strings.HasPrefix(at.ServerSideEncryption.Algorithm, "aws:kms"):
 		return errors.New("--sse-kms-key-id needs --sse aws:kms")
 	case ca == "" && p.ca != "":

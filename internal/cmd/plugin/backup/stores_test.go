@@ -47,6 +47,7 @@ func TestServerSideEncryptionIsOnlyForS3(t *testing.T) {
 		"s3://b/k --region r --credentials c --sse aws:kms --sse-kms-key-id k": "aws:kms k",
 		"s3://b/k --region r --credentials c --sse-kms-key-id k":               "--sse-kms-key-id needs --sse aws:kms",
 		"gs://b/k --credentials c --sse AES256":                                errSSE.Error(),
+		"s3://b/k --region r --credentials c --sse aes256":                     "--sse aes256 is not AES256, aws:kms or aws:kms:dsse",
 		"pvc://b/k --sse AES256":                                               errSSE.Error(),
 	} {
 		var location LocationFlags

@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
@@ -108,6 +109,9 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 	missing := resource.MessageWith(c, v1alpha2.ConditionTLSReady, v1alpha2.ReasonSecretMissing)
 	if missing != "" && !strings.Contains(s.Operator.Message, missing) { // the operator reports only what is most urgent
 		s.Notes = append(s.Notes, missing)
+	}
+	if withheld := resource.MessageWith(c, v1alpha2.ConditionUpgradeReady, reasons.DowngradeNotAllowed); withheld != "" {
+		s.Notes = append(s.Notes, withheld)
 	}
 	s.BackupMissing = slices.Contains(observe.RecordedRisks(c), "NoBackup")
 	voters, healthy := 0, 0

@@ -92,6 +92,9 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 		Name:     desired.Name, Namespace: desired.Namespace,
 		FromVersion: o.Cluster.Spec.Version, ToVersion: desired.Spec.Version, Order: []MemberUpdate{},
 	}
+	if o.WithheldVersion != "" && p.ToVersion == p.FromVersion {
+		p.Notes = append(p.Notes, "spec.version is "+o.WithheldVersion+", but the members keep etcd "+p.FromVersion)
+	}
 	p.noteAnnotations(o.Cluster.Annotations, desired.Annotations)
 	if o.State == nil {
 		p.Notes = append(p.Notes, "cannot see the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))

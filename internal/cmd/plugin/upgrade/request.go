@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,6 +37,7 @@ type rolloutOptions struct {
 	change   func(*v1alpha2.EtcdCluster) // applies the requested change to the cluster
 	options  []client.PatchOption
 	question string // asked before the change; empty if no confirmation is needed
+	withheld string // see remote.Observation.WithheldVersion
 }
 
 func (r *rolloutOptions) run(ctx context.Context, arg string) error {
@@ -45,6 +47,7 @@ func (r *rolloutOptions) run(ctx context.Context, arg string) error {
 		return err
 	}
 	notes := r.readSnapshots(ctx, o)
+	r.withheld = o.WithheldVersion
 	p := Propose(o, r.change)
 	p.Notes = append(p.Notes, notes...)
 	if err := r.dryRun(ctx, o, &p); err != nil {
@@ -53,7 +56,7 @@ func (r *rolloutOptions) run(ctx context.Context, arg string) error {
 	if err := r.Print(cli.Result{Text: p.Text, Object: p}, r.output); err != nil {
 		return err
 	}
-	changesNothing := p.First != nil && len(p.Order) == 0 && !p.CancelsPending
+	changesNothing := p.First != nil && len(p.Order) == 0 && !p.CancelsPending && r.withheld == ""
 	switch {
 	case p.Refused != "":
 		return cli.Exit(cli.ExitError)
@@ -134,6 +137,8 @@ func ruleMessages(err error) (all []string) {
 }
 
 func (r *rolloutOptions) patch(ctx context.Context, c *v1alpha2.EtcdCluster, opts ...client.PatchOption) error {
+	c = c.DeepCopy()
+	c.Spec.Version = cmp.Or(r.withheld, c.Spec.Version)
 	desired := c.DeepCopy()
 	r.change(desired)
 	if err := r.kube.Patch(ctx, desired, client.MergeFrom(c), append(opts, r.options...)...); err != nil {
