@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 const (
@@ -56,9 +58,9 @@ func (a Archive) pruning() StartPruner {
 }
 
 // retentionPruning returns the pruning that keeps the retention window restorable, and all changes since the oldest base snapshot of the
-// newest timeline.
+// newest timeline. Cold bases count, as they do for the snapshots' retention.
 func (a Archive) retentionPruning() StartPruner {
-	bases := slices.DeleteFunc(a.Completed(), func(o ScheduledSnapshot) bool { return !o.isGoodBase() })
+	bases := slices.DeleteFunc(a.Completed(), func(o ScheduledSnapshot) bool { return !o.ignoring(reasons.SnapshotCold).isGoodBase() })
 	last := len(bases) // keepLast keeps bases[last:]
 	counted := 0
 	for last > 0 && counted < a.Retention.KeepLast {

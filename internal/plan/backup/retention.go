@@ -124,10 +124,7 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 // counted, a user who tries several restore points could push the snapshot that they need out of retention.
 // A cold snapshot counts, or none would ever expire in a bucket that moves them before keepLast is reached.
 func (s ScheduledSnapshot) countsForKeepLast() bool {
-	if s.Unavailable.Reason == reasons.SnapshotCold {
-		s.Unavailable = Unavailable{}
-	}
-	return s.isRestorable() && !s.Unscheduled
+	return s.ignoring(reasons.SnapshotCold).isRestorable() && !s.Unscheduled
 }
 
 func (s ScheduledSnapshot) isRestorable() bool {

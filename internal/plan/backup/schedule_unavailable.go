@@ -26,6 +26,14 @@ const (
 func (s ScheduledSnapshot) isAvailable() bool { return s.Unavailable.Reason == "" }
 func (s ScheduledSnapshot) isMissing() bool   { return s.Unavailable.Reason == reasons.SnapshotMissing }
 
+// ignoring returns s as available if it is unavailable for this reason.
+func (s ScheduledSnapshot) ignoring(reason string) ScheduledSnapshot {
+	if s.Unavailable.Reason == reason {
+		s.Unavailable = Unavailable{}
+	}
+	return s
+}
+
 // available returns the complete snapshots that count as a backup, the oldest first.
 func (s Schedule) available() []ScheduledSnapshot {
 	return slices.DeleteFunc(s.Completed(), func(o ScheduledSnapshot) bool { return !o.isAvailable() })

@@ -58,3 +58,12 @@ func TestMissingSnapshotsAreForgottenAndIdleBucketsAreChecked(t *testing.T) {
 		}
 	}
 }
+
+func TestAnArchiveWithColdBasesIsStillPruned(t *testing.T) {
+	a := archiveWithBases(60, 80, 100)
+	a.Retention = Retention{KeepLast: 3}
+	a.Snapshots[0].Unavailable.Reason = reasons.SnapshotCold
+	if step, _ := pruneArchive(a).Step.(StartPruner); !step.KeepSince.Equal(at(60).Add(time.Second)) {
+		t.Errorf("got %+v", step)
+	}
+}
