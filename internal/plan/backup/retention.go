@@ -100,6 +100,9 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	always[newestRestorable(complete)] = true
 	always[s.windowBase(complete, ScheduledSnapshot.isGoodBase)] = true
 	always[s.windowBase(complete, ScheduledSnapshot.isIntactBase)] = true // its key may be missing only for a moment
+	for _, name := range s.keptIfPresent(complete) {
+		always[name] = true
+	}
 	surplus := surplusBases(complete)
 	unsound := map[copies.Mark]int{}
 	for _, snapshot := range slices.Backward(complete) {

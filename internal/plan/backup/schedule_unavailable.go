@@ -39,6 +39,22 @@ func (s Schedule) available() []ScheduledSnapshot {
 	return slices.DeleteFunc(s.Completed(), func(o ScheduledSnapshot) bool { return !o.isAvailable() })
 }
 
+// keptIfPresent returns the names of the snapshots that retention would always keep if no listing had missed them. Retention deletes
+// data, and a listing may be wrong, so they are left to forgetMissingSnapshot.
+func (s Schedule) keptIfPresent(complete []ScheduledSnapshot) []string {
+	present := make([]ScheduledSnapshot, len(complete))
+	for i, o := range complete {
+		present[i] = o.ignoring(reasons.SnapshotMissing)
+	}
+	names := []string{s.windowBase(present, ScheduledSnapshot.isIntactBase)}
+	for name, isKept := range alwaysKept(present) {
+		if isKept {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // forgetMissingSnapshot deletes an EtcdSnapshot whose object is gone. It deletes no data, in case the listing was wrong. The newest one
 // stays, because the schedule's condition reports it.
 func forgetMissingSnapshot(s Schedule) (ScheduleDecision, bool) {

@@ -67,3 +67,22 @@ func TestAnArchiveWithColdBasesIsStillPruned(t *testing.T) {
 		t.Errorf("got %+v", step)
 	}
 }
+
+func TestAListingAloneDeletesNoDataThatIsAlwaysKept(t *testing.T) {
+	for name, change := range map[string]func(*Archive){
+		"the last of a former cluster": func(a *Archive) { a.Snapshots[0].ClusterID = "c0" },
+		"the only verified one":        func(a *Archive) { a.Snapshots[0].Finding = VerificationPassed },
+		"the start of the window":      func(a *Archive) { a.Snapshots = a.Snapshots[1:] },
+	} {
+		a := archiveWithBases(20, 60, 80, 100)
+		change(&a)
+		a.Snapshots[0].Unavailable = Unavailable{Reason: reasons.SnapshotMissing, Since: a.Now}
+		if d, deletes := deleteExpiredSnapshot(a.Schedule); deletes {
+			t.Errorf("%s: got %+v", name, d)
+		}
+		a.Snapshots[0].Unavailable.Since = a.Now.Add(-keepMissing)
+		if d, _ := forgetMissingSnapshot(a.Schedule); d.Step != (DeleteSnapshot{a.Snapshots[0].Name}) {
+			t.Errorf("%s, after a day: got %+v", name, d)
+		}
+	}
+}
