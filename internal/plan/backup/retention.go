@@ -310,6 +310,7 @@ func (s Schedule) nextVerification() time.Time {
 		return time.Time{}
 	}
 	var last Verification
+	var isCold bool
 	for _, snapshot := range s.Snapshots {
 		if snapshot.isDeleting() {
 			continue
@@ -319,12 +320,13 @@ func (s Schedule) nextVerification() time.Time {
 		}
 		if at := snapshot.Verification.StartedAt; at.After(last.StartedAt) && !s.isFuture(at) {
 			last = snapshot.Verification
+			isCold = snapshot.Unavailable.Reason == reasons.SnapshotCold
 		}
 	}
-	switch last.Outcome {
-	case "":
+	switch {
+	case last.Outcome == "":
 		return s.Now
-	case VerificationInconclusive:
+	case last.Outcome == VerificationInconclusive && !isCold:
 		return last.StartedAt.Add(min(s.VerificationPeriod, verificationRetry))
 	default:
 		return last.StartedAt.Add(s.VerificationPeriod)

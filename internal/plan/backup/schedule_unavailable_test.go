@@ -86,3 +86,12 @@ func TestAListingAloneDeletesNoDataThatIsAlwaysKept(t *testing.T) {
 		}
 	}
 }
+
+func TestAColdSnapshotIsVerifiedOnlyOnceInAPeriod(t *testing.T) {
+	s := withUnavailable(t, 60, "a@1", reasons.SnapshotCold, "a")
+	s.VerificationPeriod = 24 * time.Hour
+	s.Snapshots[0].Verification = Verification{StartedAt: at(2), Outcome: VerificationInconclusive}
+	if next := s.nextVerification(); !next.Equal(at(2).Add(24 * time.Hour)) {
+		t.Errorf("the next verification is at %s", next)
+	}
+}

@@ -16,7 +16,7 @@ type firstRefusal = atomic.Pointer[string]
 
 type refusalKey struct{}
 
-// Watch returns a client that tells the Tracker of the reconcile about refused writes. Dry runs do not count: they only ask.
+// Watch returns a client that tells the Tracker of the reconcile about refused writes. Dry runs of a creation do not count: they only ask.
 func Watch(c client.Client) client.Client { return watchedClient{c} }
 
 type watchedClient struct{ client.Client }

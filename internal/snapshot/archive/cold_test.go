@@ -2,6 +2,7 @@ package archive_test
 
 import (
 	"context"
+	"errors"
 	"io"
 	"iter"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // coldFolder gives the objects with an ending a cold storage class.
@@ -53,4 +55,12 @@ func TestPointsThatNeedAColdObjectAreNotOffered(t *testing.T) {
 		g.Expect(must(a.History(t.Context(), "a1")).Windows).To(reachesTheEnd)
 		must(a.Resolve(t.Context(), archive.Target{}))
 	}
+}
+
+func TestPruningReportsAColdRecord(t *testing.T) {
+	w := newEmptyWorld(t)
+	w.live(archive.Timeline{ID: "a", Name: "demo", UID: "production", Start: second(0)}, 10, 6000)
+	cold := archive.Archive{Folder: coldFolder{w.a.Folder, "timeline.json", false}}
+	_, err := cold.PruneFor(t.Context(), task.ArchiveSettings{Cluster: "demo", ClusterUID: "production", Timelines: []string{"a"}})
+	equal(t, errors.Is(err, store.ErrCold), true)
 }

@@ -25,11 +25,27 @@ func (a Archive) PruneFor(ctx context.Context, s task.ArchiveSettings) (Pruned, 
 	if err != nil {
 		return Pruned{}, err
 	}
+	if err := a.requireWarmRecords(ctx, all, s.Timelines); err != nil {
+		return Pruned{}, err
+	}
 	isOwn := Owner{Namespace: s.Namespace, Name: s.Cluster, UID: s.ClusterUID, Timelines: s.Timelines}.Among(all)
 	if s.Erase { // spare the timelines of which a user has kept a snapshot
 		return Pruned{}, a.Erase(ctx, func(o TimelineSummary) bool { return isOwn(o) && len(visible(o.Bases)) == 0 })
 	}
 	return a.Prune(ctx, s.KeepSince, s.Avoid, isOwn)
+}
+
+// requireWarmRecords fails if one of these timelines has a cold record. Its owner is then unknown, so pruning would skip it in silence.
+func (a Archive) requireWarmRecords(ctx context.Context, all []TimelineSummary, ids []string) error {
+	for _, o := range all {
+		if o.Name != "" || !slices.Contains(ids, o.ID) {
+			continue
+		}
+		if _, err := readRecord(ctx, a, timelineName(o.ID), maxFactsBytes, Timeline.check); errors.Is(err, store.ErrCold) {
+			return err
+		}
+	}
+	return nil
 }
 
 // Prune deletes the base records of deleted snapshots, and the segments that only points older than the given time need, oldest first. With

@@ -133,7 +133,9 @@ func (s *surveyor) surveyOthers(ctx context.Context, in archive.Archive) error {
 	}
 	earlier := map[string]*archive.Survey{}
 	for _, o := range all {
-		if o.ID == s.Timeline.ID || o.Namespace != s.Timeline.Namespace || o.Name != s.Timeline.Name || len(o.Bases) == 0 {
+		hasRecord := o.Name != "" // otherwise it may be ours, and its keys must stay listed
+		isForeign := hasRecord && (o.Namespace != s.Timeline.Namespace || o.Name != s.Timeline.Name)
+		if o.ID == s.Timeline.ID || isForeign || len(o.Bases) == 0 {
 			continue
 		}
 		earlier[o.ID] = s.earlier[o.ID]
