@@ -132,9 +132,7 @@ func TestPluginGoesBackFromAPatch(t *testing.T) {
 	kubectlEtcd("upgrade demo --yes --watch --to " + oldPatch)(a)
 	a.expectUntouched(oldPatch, reachPatchRun)
 	a.expectUntouched(oldPatch, func(w *world) {
-		c := w.cluster()
-		delete(c.Annotations, v1alpha2.AnnotationSkipPatches)
-		w.must(w.store.Update(t.Context(), c))
+		w.edit(func(c *v1alpha2.EtcdCluster) { c.Annotations[v1alpha2.AnnotationSkipPatches] = "" })
 	})
 	reachPatchRun(a.world)
 	a.awaitPatch(isPatched)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/resource/settings"
 )
 
@@ -126,7 +127,10 @@ func createdWith(t *testing.T, spec v1alpha2.EtcdClusterSpec) *mixed {
 
 func (x *mixed) applySpec(spec v1alpha2.EtcdClusterSpec) {
 	x.t.Helper()
-	x.change(spec.DeepCopyInto)
+	x.edit(func(c *v1alpha2.EtcdCluster) {
+		spec.DeepCopyInto(&c.Spec)
+		resource.RequestVersion(c, spec.Version)
+	})
 	x.awaitSteadyState()
 }
 

@@ -16,7 +16,7 @@ import (
 // With isRunning, its Pods have them too.
 func inheritCustomCluster(w *world, isRunning bool) {
 	own := v1alpha2.Customization{ImageRepository: "registry.example/own", ExtraArgs: map[string]string{
-		"enable-pprof": "true", "log-level": "debug", "experimental-initial-corrupt-check": "true",
+		"enable-pprof": "true", "log-level": "debug", "experimental-initial-corrupt-check": "false",
 	}}
 	w.createAndSettle(3, "")
 	inheritCluster(w)
@@ -30,7 +30,7 @@ func inheritCustomCluster(w *world, isRunning bool) {
 		pod := w.readMemberPod(&m)
 		etcd := &pod.Spec.Containers[0]
 		etcd.Image = own.ImageRepository + ":v" + m.Spec.Version
-		etcd.Command = append(etcd.Command, "--enable-pprof=true", "--log-level=debug", "--experimental-initial-corrupt-check=true")
+		etcd.Command = append(etcd.Command, "--enable-pprof=true", "--log-level=debug", "--experimental-initial-corrupt-check=false")
 		w.must(w.store.Update(w.t.Context(), pod))
 	}
 	w.syncCache()
