@@ -172,6 +172,7 @@ linters:
             - k8s.io/component-helpers/resource
             - k8s.io/utils/ptr
             - github.com/cozystack/etcd-operator/api/
+            - github.com/cozystack/etcd-operator/internal/etcdflags
             - github.com/cozystack/etcd-operator/internal/etcdversion
             - github.com/cozystack/etcd-operator/internal/quorum
             - github.com/cozystack/etcd-operator/internal/reasons
