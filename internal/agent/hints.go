@@ -74,7 +74,8 @@ const maxMessage = 1000
 func errorMessage(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reason, err error) string {
 	text, hint := permission.Explain(err).Error(), ""
 	if h := hintFor(kind, at, reason); h != "" && kind != task.Fetch && kind != task.Reach {
-		text, hint = strings.TrimSuffix(text, "."), "; "+h
+		text = strings.TrimSuffix(text, ".")
+		hint = "; " + h
 	}
 	const cut = "..."
 	if limit := maxMessage - len(hint); len(text) > limit {
