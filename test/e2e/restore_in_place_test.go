@@ -7,12 +7,16 @@ import (
 	"io"
 	"net"
 	"testing"
+	"time"
 
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // forward accepts connections on loopback and forwards each one to the first member that accepts it. So a program keeps one address for
@@ -101,6 +105,18 @@ func TestRestoreInPlaceFromAnS3Store(t *testing.T) {
 	s3 := c.bucket.Location("saved.db", true).S3
 	t.Log(c.runPlugin("restore", c.name, "--in-place", "--apply", "--from", "s3://"+s3.Bucket+"/"+s3.Key, "--endpoint", s3.Endpoint,
 		"--region", s3.Region, "--credentials", s3.CredentialsSecretRef.Name, "--ca", s3.CASecretRef.Name, "--service-account", reader.Name))
+	c.awaitReady(3)
+	c.expectRestored(saved)
+
+	t.Log("a source may be a copy of a destination, with settings that only uploads use")
+	formerID, at := c.get().Status.ClusterID, c.bucket.Location("saved.db", true)
+	at.S3.ServerSideEncryption = v1alpha2.S3Encryption{Algorithm: "aws:kms", KMSKeyID: "alias/etcd"}
+	c.change(func(o *v1alpha2.EtcdCluster) {
+		o.Spec.Recovery = &v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, o.UID, time.Now().Unix()), Source: &at}
+	})
+	c.awaitFor(archiveLimit, "the members are replaced", func() {
+		c.Expect(c.get().Status.ClusterID).NotTo(gomega.BeElementOf("", formerID))
+	})
 	c.awaitReady(3)
 	c.expectRestored(saved)
 }

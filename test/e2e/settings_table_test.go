@@ -45,6 +45,8 @@ var fieldTests = map[string]fieldTest{
 	"replicas":                                {test: "TestScaleAndPauseLoseNoWrite"},
 	"version":                                 {test: "TestUpgradeExerciseOfTheEtcdCourse"},
 
+	"recovery.source.s3.serverSideEncryption.algorithm":         {test: "TestRestoreInPlaceFromAnS3Store"},
+	"recovery.source.s3.serverSideEncryption.kmsKeyID":          {test: "TestRestoreInPlaceFromAnS3Store"},
 	"recovery.source.azure.endpoint":                            {test: "TestEachStoreSavesVerifiesExpiresAndRestoresAPoint"},
 	"recovery.source.azure.container":                           {test: "TestEachStoreSavesVerifiesExpiresAndRestoresAPoint"},
 	"recovery.source.azure.key":                                 {test: "TestEachStoreSavesVerifiesExpiresAndRestoresAPoint"},
