@@ -2,7 +2,7 @@
 # The operator image for those who have a container engine; "make image" makes the same one without.
 #
 #   docker buildx build --platform linux/amd64,linux/arm64 --build-arg VERSION=TAG -t REGISTRY/etcd-operator:TAG --push .
-FROM --platform=$BUILDPLATFORM golang:1.26 AS build
+FROM --platform=$BUILDPLATFORM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -13,7 +13,7 @@ jobs:
     timeout-minutes: ${{ inputs.minutes }}
     # The tests start a Kubernetes of their own, with programs of Debian 12.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       # Without --init, no process reaps orphans, and a test waits for one forever.
       options: >-
         --privileged --cgroupns=host --init
@@ -38,7 +38,7 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22 # for Azurite
+          node-version: 26 # for Azurite
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none

@@ -103,7 +103,7 @@ func TestTargetIsFreshOnlyWithItsStampProgramsAndLinks(t *testing.T) {
 func TestBuildCopiesTheFolderOfAModuleBesideThePrograms(t *testing.T) {
 	target, source := module(t)
 	plain := stampOf(t, target, source, "go1")
-	put(t, filepath.Join(source, "m", "go.mod"), "module example.org/m\n\ngo 1.26.0\n")
+	put(t, filepath.Join(source, "m", "go.mod"), "module example.org/m\n\ngo 1.27.0\n")
 	put(t, filepath.Join(source, "m", "cmd", "x", "main.go"), "package main\n\nfunc main() {}\n")
 	put(t, filepath.Join(source, "m", "kinds", "a.yaml"), "kind: A")
 	put(t, filepath.Join(source, "m", "kinds", "README.md"), "text")
@@ -143,7 +143,7 @@ func TestBuildCopiesTheFolderOfAModuleBesideThePrograms(t *testing.T) {
 
 func TestAnotherCloneGetsBuiltProgramsFromTheCache(t *testing.T) {
 	target, source := module(t)
-	put(t, filepath.Join(source, "m", "go.mod"), "module example.org/m\n\ngo 1.26.0\n")
+	put(t, filepath.Join(source, "m", "go.mod"), "module example.org/m\n\ngo 1.27.0\n")
 	put(t, filepath.Join(source, "m", "cmd", "x", "main.go"), "package main\n\nfunc main() {}\n")
 	kept := t.TempDir()
 	first := Builder{Source: source, Bin: t.TempDir(), Logs: t.TempDir(), Cache: kept, Out: progress.New(&bytes.Buffer{})}

@@ -101,7 +101,7 @@ func (b Builder) installNPM(ctx context.Context, t Target, to string) error {
 	output, err := cmd.CombinedOutput()
 	step.Done(err)
 	if err != nil {
-		return fmt.Errorf("install %s, which needs npm and Node.js 20 or later: %w\n%s", t.Name, err, output)
+		return fmt.Errorf("install %s, which needs npm and Node.js 26 or later: %w\n%s", t.Name, err, output)
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // KubeVersion is the Kubernetes version of modules/kube.
-const KubeVersion = "1.37.2"
+const KubeVersion = "1.37.3"
 
 // KubePrograms are the programs of Kubernetes that the testbed runs.
 var KubePrograms = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl"}

@@ -96,7 +96,7 @@ func dropsForwarded(ctx context.Context) bool {
 
 // CheckNodeJS checks the programs that the add-on azure needs. Once it is installed, it runs without npm.
 func (r *Report) CheckNodeJS(ctx context.Context, installed bool) {
-	const advice = "install Node.js 20 or later with npm, such as nodejs of conda-forge"
+	const advice = "install Node.js 26 or later with npm, such as nodejs of conda-forge"
 	if _, err := exec.LookPath("npm"); err != nil && !installed {
 		r.failf("the add-on azure needs npm: %s", advice)
 	}
@@ -104,7 +104,7 @@ func (r *Report) CheckNodeJS(ctx context.Context, installed bool) {
 	var major int
 	if _, err := fmt.Sscanf(string(version), "v%d", &major); err != nil {
 		r.failf("the add-on azure needs node: %s", advice)
-	} else if major < 20 {
+	} else if major < 26 {
 		r.warnf("the add-on azure may fail with Node.js %d: %s", major, advice)
 	}
 }

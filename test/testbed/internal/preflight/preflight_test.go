@@ -103,9 +103,9 @@ func TestAzureNeedsNodeJS(t *testing.T) {
 		installed bool
 		want      string
 	}{
-		{files{"node": prints + "v20.1.0", "npm": ""}, false, passes},
-		{files{"node": prints + "v22.1.0"}, true, passes},
-		{files{"node": prints + "v18.1.0"}, true, warns + "Node.js 18"},
+		{files{"node": prints + "v26.1.0", "npm": ""}, false, passes},
+		{files{"node": prints + "v27.1.0"}, true, passes},
+		{files{"node": prints + "v24.1.0"}, true, warns + "Node.js 24"},
 		{nil, false, fails + "needs npm.*needs node"},
 	} {
 		var r Report

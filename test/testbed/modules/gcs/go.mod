@@ -1,6 +1,6 @@
 module github.com/cozystack/etcd-operator/test/testbed/modules/gcs
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/fsouza/fake-gcs-server
 

@@ -1,6 +1,6 @@
 module github.com/cozystack/etcd-operator/test/testbed/modules/registry
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/google/go-containerregistry/cmd/crane
 

@@ -1,6 +1,6 @@
 module github.com/cozystack/etcd-operator/test/testbed/modules/s3
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/versity/versitygw/cmd/versitygw
 

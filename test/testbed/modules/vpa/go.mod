@@ -1,7 +1,7 @@
 // Shared modules keep the versions of ../kube where the two tools allow it, so that they are compiled only once.
 module github.com/cozystack/etcd-operator/test/testbed/modules/vpa
 
-go 1.26.4
+go 1.27.0
 
 godebug default=go1.26
 
