@@ -22,7 +22,6 @@ import (
 	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -260,7 +259,7 @@ func (f formats) hashes() {
 	for name, spec := range map[string]v1alpha2.EtcdClusterSpec{
 		"plain": {Version: "3.5.35", Storage: v1alpha2.StorageSpec{Size: apiresource.MustParse("1Gi")}}, "full": full,
 	} {
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "db", UID: sampleUID}, Spec: spec}
+		c := &v1alpha2.EtcdCluster{Namespace: "prod", Name: "db", UID: sampleUID, Spec: spec}
 		template := resource.Template(c)
 		m := resource.Member(c, resource.MemberIntent{Ordinal: 1})
 		f.add("hash", name, resource.TemplateHash(template), resource.StartHash(template), resource.StartHash(resource.TemplateOf(m)),
@@ -303,13 +302,13 @@ func (f formats) json(kind, path string, of reflect.Type) {
 	if of.Kind() != reflect.Struct || !strings.Contains(of.PkgPath(), "etcd-operator") {
 		return
 	}
-	for i := range of.NumField() {
-		name, _, _ := strings.Cut(of.Field(i).Tag.Get("json"), ",")
+	for field := range of.Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		if name == "-" {
 			continue
 		}
 		f.add(kind, path+"."+name)
-		f.json(kind, path+"."+name, of.Field(i).Type)
+		f.json(kind, path+"."+name, field.Type)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"syscall"
 
 	"github.com/go-logr/logr"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/klog/v2"
 	"k8s.io/klog/v2/textlogger"
 	"k8s.io/utils/clock"
@@ -26,9 +25,9 @@ func main() {
 	ctrllog.SetLogger(logr.Discard())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := plugin.Command(cli.NewSession(cli.Environment{
-		IOStreams: genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr},
-		Clock:     clock.RealClock{},
-		Getenv:    os.Getenv,
+		In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr,
+		Clock:  clock.RealClock{},
+		Getenv: os.Getenv,
 	})).ExecuteContext(ctx)
 	stop()
 	code, report := cli.CodeOf(err)

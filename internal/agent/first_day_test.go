@@ -115,7 +115,7 @@ func TestTheOriginOfASnapshotComesFromItsObject(t *testing.T) {
 type ownedObject struct{ store.ObjectHandle }
 
 func (ownedObject) Stat(context.Context) (*store.ObjectInfo, error) {
-	return &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{ClusterID: "0abc"}}, nil
+	return &store.ObjectInfo{ClusterID: "0abc"}, nil
 }
 
 func TestADisasterWaitsForTheLastUploadsOfTheOldArchiver(t *testing.T) {

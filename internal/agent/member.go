@@ -161,10 +161,10 @@ func (a *Agent) readStatus(ctx context.Context, t task.Task, at task.Endpoint, t
 	}
 	saver, err := a.Dial(target)
 	if err != nil {
-		return statusResult{memberSource: memberSource{Endpoint: at}, err: err}
+		return statusResult{Endpoint: at, err: err}
 	}
 	status, err := saver.Status(ctx)
-	return statusResult{memberSource: memberSource{Endpoint: at, status: status, saver: saver}, err: err}
+	return statusResult{Endpoint: at, status: status, saver: saver, err: err}
 }
 
 // checkSource returns why a member must not provide a snapshot, or nil if it can. A member without a leader may have old data without

@@ -15,7 +15,7 @@ import (
 // and its leader the ID 1.
 func newSource(name string, id uint64, change func(*etcd.Status)) memberSource {
 	s := memberSource{
-		Endpoint: task.Endpoint{Member: name}, status: etcd.Status{ClusterID: 0xc1, MemberID: id, Leader: 1, RaftAppliedIndex: 5000},
+		Member: name, status: etcd.Status{ClusterID: 0xc1, MemberID: id, Leader: 1, RaftAppliedIndex: 5000},
 	}
 	if change != nil {
 		change(&s.status)

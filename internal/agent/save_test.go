@@ -99,8 +99,8 @@ func TestAMemberCatchesUpBeforeItStreams(t *testing.T) {
 	var asked, want = []string{}, []string{"a reads", "b reads", "b streams"}
 	agent := &Agent{Log: logr.Discard(), Progress: &Progress{}}
 	_, _, err := agent.saveFromFirst(t.Context(), task.Task{}, nil, nil, []memberSource{
-		{Endpoint: task.Endpoint{Member: "a"}, saver: recordingMember{name: "a", readErr: context.DeadlineExceeded, asked: &asked}},
-		{Endpoint: task.Endpoint{Member: "b"}, saver: recordingMember{name: "b", asked: &asked}},
+		{Member: "a", saver: recordingMember{name: "a", readErr: context.DeadlineExceeded, asked: &asked}},
+		{Member: "b", saver: recordingMember{name: "b", asked: &asked}},
 	})
 	if !slices.Equal(asked, want) || !errors.Is(err, errNoSource) || reasonOf(t.Context(), err) != task.NoHealthyMember {
 		t.Errorf("got the calls %q, want %q: %v", asked, want, err)
@@ -122,7 +122,7 @@ func TestADamagedSnapshotIsReplacedFromAnotherMember(t *testing.T) {
 	}
 	var sources []memberSource
 	for _, name := range []string{"a", "b", "c"} {
-		sources = append(sources, memberSource{Endpoint: task.Endpoint{Member: name}, saver: recordingMember{name: name, asked: &asked}})
+		sources = append(sources, memberSource{Member: name, saver: recordingMember{name: name, asked: &asked}})
 	}
 	_, err = w.agent.reuseOrSave(t.Context(), task.Task{UID: "uid-1"}, object, stored, sources, nil)
 	want := []string{"b reads", "b streams", "c reads", "c streams", "a reads", "a streams"}

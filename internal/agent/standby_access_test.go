@@ -96,7 +96,7 @@ func TestASplitBrainDetectorFindsTheClusterThatWrites(t *testing.T) {
 	now := time.Date(2026, 12, 27, 9, 0, 0, 0, time.UTC)
 	timeline := func(uid string, age time.Duration, hasEnded bool) archive.TimelineSummary {
 		end := archive.Point{Timeline: uid, Time: now.Add(-age)}
-		return archive.TimelineSummary{Timeline: archive.Timeline{UID: uid}, End: end, Ended: hasEnded}
+		return archive.TimelineSummary{UID: uid, End: end, Ended: hasEnded}
 	}
 	own, paused, lost := timeline("own", 0, false), timeline("paused", 0, true), timeline("lost", time.Hour, false)
 	g := NewWithT(t)

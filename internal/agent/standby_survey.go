@@ -152,7 +152,7 @@ func (s *standby) timelineToFollow(all []archive.TimelineSummary) (archive.Timel
 
 // recoverFromGap recovers from a failed poll. It tries a newer snapshot first, because the copy may be weeks of segments behind.
 func (s *standby) recoverFromGap(ctx context.Context, from archive.Archive, all []archive.TimelineSummary, obstacle error) error {
-	own := archive.TimelineSummary{Timeline: archive.Timeline{ID: s.local.Reached.Timeline}}
+	own := archive.TimelineSummary{ID: s.local.Reached.Timeline}
 	if i := slices.IndexFunc(all, func(o archive.TimelineSummary) bool { return o.ID == own.ID }); i >= 0 {
 		own = all[i]
 	}

@@ -140,9 +140,9 @@ func (c *storeCase) brokenSource() {
 
 func (c *storeCase) deletion() {
 	c.Expect(c.write("mine", nil, strings.NewReader("data"))).To(Succeed())
-	c.Expect(c.object.Delete(c.ctx, &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{UID: "other"}})).To(MatchError(store.ErrForeign))
+	c.Expect(c.object.Delete(c.ctx, &store.ObjectInfo{UID: "other"})).To(MatchError(store.ErrForeign))
 	for range 2 {
-		c.Expect(c.object.Delete(c.ctx, &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{UID: "mine"}})).To(Succeed())
+		c.Expect(c.object.Delete(c.ctx, &store.ObjectInfo{UID: "mine"})).To(Succeed())
 		c.Expect(c.object.Stat(c.ctx)).To(BeNil())
 	}
 	c.Expect(c.folder.Delete(c.ctx, "never")).To(Succeed())

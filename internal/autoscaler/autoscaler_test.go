@@ -18,7 +18,7 @@ import (
 
 const ref = "targetRef: {apiVersion: etcd-operator.cozystack.io/v1alpha2, kind: EtcdCluster, name: demo}, "
 
-var demo = &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}
+var demo = &v1alpha2.EtcdCluster{Name: "demo"}
 
 // find chooses among autoscalers with these specs. From the oldest one on, they are called z, y, x and so on.
 func find(t *testing.T, specs ...string) Found {

@@ -28,7 +28,7 @@ func TestLimitRangesBoundTheRequests(t *testing.T) {
 		kubetest.Must(t, yaml.Unmarshal([]byte(tc.resources), &c.Spec.Resources))
 		var limitRange corev1.LimitRange
 		kubetest.Must(t, yaml.Unmarshal([]byte("{metadata: {name: r}, spec: {limits: "+tc.limits+"}}"), &limitRange))
-		f := Found{Autoscaler: plan.Autoscaler{ScalesLimits: tc.scales}}
+		f := Found{ScalesLimits: tc.scales}
 		kubetest.Must(t, f.ReadLimitRanges(t.Context(), kubetest.NewClient(&limitRange), c))
 		if f.LeastAdmitted != (plan.Amounts{0, tc.least << 20}) || f.MostAdmitted != (plan.Amounts{0, tc.most << 20}) {
 			t.Errorf("%s: from %v to %v, want %d to %d MiB", name, f.LeastAdmitted, f.MostAdmitted, tc.least, tc.most)

@@ -88,10 +88,9 @@ var methods = map[string]plan.ResizeMethod{
 
 func (o *object) convert(c *v1alpha2.EtcdCluster) Found {
 	update, policy := o.Spec.UpdatePolicy, o.policy()
-	f := Found{Off: update.UpdateMode == "Off" || policy.Mode == "Off", Autoscaler: plan.Autoscaler{
+	f := Found{Off: update.UpdateMode == "Off" || policy.Mode == "Off",
 		Method: methods[update.UpdateMode], Min: plan.Amounts(policy.MinAllowed), Max: plan.Amounts(policy.MaxAllowed),
-		ScalesLimits: policy.ControlledValues != "RequestsOnly",
-	}}
+		ScalesLimits: policy.ControlledValues != "RequestsOnly"}
 	f.Target, f.UpperBound = o.recommendation(policy)
 	if f.Method == plan.InPlaceOrRestart && update.MinReplicas > ptr.Deref(c.Spec.Replicas, 3) {
 		f.Method = plan.InPlaceOnly

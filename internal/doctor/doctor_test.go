@@ -52,8 +52,8 @@ func healthy() *Subject {
 			Want: 3, ClusterID: 1, ObservedID: 1, HasMemberList: true, Space: plan.Space{Quota: 2 << 30, Volume: 10 << 30},
 		},
 		SchedulesKnown: true,
-		Schedules:      []v1alpha2.EtcdSnapshotSchedule{{ObjectMeta: metav1.ObjectMeta{Name: "nightly"}}},
-		Quotas: []corev1.ResourceQuota{{ObjectMeta: metav1.ObjectMeta{Name: "team"}, Status: corev1.ResourceQuotaStatus{
+		Schedules:      []v1alpha2.EtcdSnapshotSchedule{{Name: "nightly"}},
+		Quotas: []corev1.ResourceQuota{{Name: "team", Status: corev1.ResourceQuotaStatus{
 			Hard: corev1.ResourceList{"pods": apiresource.MustParse("10")}, Used: corev1.ResourceList{"pods": apiresource.MustParse("3")},
 		}}},
 		Zones:        map[string]string{"n-a": "east", "n-b": "west", "n-c": "north"},
@@ -62,11 +62,11 @@ func healthy() *Subject {
 	for i, name := range []string{"a", "b", "c"} {
 		s.PlannerInput.Members = append(s.PlannerInput.Members, plan.Member{
 			Name: name, ID: uint64(i + 1), Role: plan.Voter, Health: plan.Serves, Ready: true,
-			Storage: plan.Storage{DBSize: 200 << 20, DBInUse: 190 << 20, Quota: 2 << 30},
+			DBSize: 200 << 20, DBInUse: 190 << 20, Quota: 2 << 30,
 		})
 		pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n-" + name}}
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "etcd", RestartCount: 1}}
-		object := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		object := &v1alpha2.EtcdMember{Name: name}
 		s.State.Members = append(s.State.Members, &observe.Member{Object: object, Pod: pod})
 		summary := v1alpha2.MemberSummary{Name: name, Role: v1alpha2.MemberRoleVoter, Version: etcdversion.Newest()}
 		s.Cluster.Status.Members = append(s.Cluster.Status.Members, summary)
@@ -335,11 +335,10 @@ func TestAResourceQuotaNeedsRoomForTheResourcesOfAMember(t *testing.T) {
 // operator 20 days before. So the warnings come when fewer than 5 and 10 days are left.
 func TestShortLivedCertificatesAreReportedOnlyIfTheirRenewalIsLate(t *testing.T) {
 	month, tenDays := &metav1.Duration{Duration: 30 * day}, &metav1.Duration{Duration: 10 * day}
-	auto := &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{AutoCertificates: v1alpha2.AutoCertificates{
-		CertificateDuration: month, CADuration: &metav1.Duration{Duration: 60 * day},
-	}}}
+	auto := &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{
+		CertificateDuration: month, CADuration: &metav1.Duration{Duration: 60 * day}}}
 	certManager := &v1alpha2.PeerTLS{CertManager: &v1alpha2.PeerCertManagerTLS{
-		CertManagerCertificates: v1alpha2.CertManagerCertificates{Duration: month, RenewBefore: tenDays},
+		Duration: month, RenewBefore: tenDays,
 	}}
 	own := &v1alpha2.PeerTLS{SecretRef: &corev1.LocalObjectReference{Name: "peers"}}
 	for _, tc := range []struct {

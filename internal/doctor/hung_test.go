@@ -10,7 +10,7 @@ import (
 
 func TestAMemberThatHangsDoesNotPassForStarting(t *testing.T) {
 	for upFor, isDown := range map[time.Duration]bool{5 * time.Second: false, time.Hour: true} {
-		m := plan.Member{Name: "a", Role: plan.Voter, Process: plan.Process{Starting: true, UpFor: upFor, UnreadyFor: 5 * time.Second}}
+		m := plan.Member{Name: "a", Role: plan.Voter, Starting: true, UpFor: upFor, UnreadyFor: 5 * time.Second}
 		s := &Subject{Cluster: healthy().Cluster, State: &observe.State{}, PlannerInput: plan.Cluster{Want: 1, Members: []plan.Member{m}}}
 		if got := memberDown(s); (got != "") != isDown {
 			t.Errorf("after %s: got %q", upFor, got)

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -20,7 +19,7 @@ import (
 type records map[string]string
 
 func (r records) LookupNetIP(_ context.Context, _, host string) (found []netip.Addr, err error) {
-	for _, address := range strings.Fields(r[host]) {
+	for address := range strings.FieldsSeq(r[host]) {
 		found = append(found, netip.MustParseAddr(address))
 	}
 	if found == nil {
@@ -30,7 +29,7 @@ func (r records) LookupNetIP(_ context.Context, _, host string) (found []netip.A
 }
 
 func podAt(namespace, name string, addresses ...string) *corev1.Pod {
-	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	p := &corev1.Pod{Namespace: namespace, Name: name}
 	p.Status.Phase, p.Status.PodIP = corev1.PodRunning, addresses[0]
 	for _, address := range addresses {
 		p.Status.PodIPs = append(p.Status.PodIPs, corev1.PodIP{IP: address})
@@ -84,7 +83,7 @@ func TestOnlyOwnPodsNeedNoConsent(t *testing.T) {
 }
 
 func TestAPlaceIsLocalIfItLeadsIntoTheOwnNamespace(t *testing.T) {
-	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-0"}}
+	service := &corev1.Service{Namespace: "shop", Name: "etcd-0"}
 	service.Spec.ClusterIPs, service.Spec.Ports = []string{"192.0.2.10"}, []corev1.ServicePort{{NodePort: 32380}}
 	service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.11"}}
 	rules, _ := Parse([]string{"shop=192.0.2.0/24", "shop=bank"})

@@ -15,7 +15,7 @@ import (
 var agreedAt = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
 
 func snapshotOf(member string, afterAgreement time.Duration, recorded copies.Trust) *v1alpha2.EtcdSnapshot {
-	o := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: member}}
+	o := &v1alpha2.EtcdSnapshot{Namespace: "ns", Name: member}
 	o.Spec.Destination.S3 = &v1alpha2.S3Location{Bucket: "etcd", Key: "demo"}
 	o.Status.CompletedAt = &metav1.Time{Time: agreedAt.Add(afterAgreement)}
 	o.Status.Artifact = &v1alpha2.SnapshotArtifact{ClusterID: "1", Member: member}
@@ -94,9 +94,9 @@ func TestRunningSnapshotIsMarkedInADispute(t *testing.T) {
 }
 
 func TestMemberWithoutAnOwnerKeepsItsMark(t *testing.T) {
-	m := v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Name: "wrong"}}
+	m := v1alpha2.EtcdMember{Name: "wrong"}
 	resource.SetDataRecord(&m, RecordOf(copies.Mark{Trust: copies.Outvoted}))
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{UID: "1"}}
+	c := &v1alpha2.EtcdCluster{UID: "1"}
 	if got := MarksOf(c, []v1alpha2.EtcdMember{m})["wrong"]; !got.IsWrong() {
 		t.Errorf("got %+v", got)
 	}

@@ -34,7 +34,7 @@ func FitsInPlaceOf(old *corev1.Pod, refusal string) bool {
 // parseAmounts parses a list such as "pods=1,requests.memory=8Gi".
 func parseAmounts(text string) map[string]apiresource.Quantity {
 	all := map[string]apiresource.Quantity{}
-	for _, part := range strings.Split(text, ",") {
+	for part := range strings.SplitSeq(text, ",") {
 		name, amount, _ := strings.Cut(part, "=")
 		if q, err := apiresource.ParseQuantity(amount); err == nil {
 			all[name] = q

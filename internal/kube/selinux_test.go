@@ -7,7 +7,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
@@ -41,7 +40,7 @@ func TestOnlyARefusedSELinuxLevelIsOmitted(t *testing.T) {
 				}
 				return nil
 			}))
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "tenant", Name: "a"}, Spec: corev1.PodSpec{SecurityContext: with.DeepCopy()}}
+			pod := &corev1.Pod{Namespace: "tenant", Name: "a", Spec: corev1.PodSpec{SecurityContext: with.DeepCopy()}}
 			key := client.ObjectKeyFromObject(pod)
 			job := &batchv1.Job{ObjectMeta: pod.ObjectMeta}
 			job.Spec.Template.Spec = *pod.Spec.DeepCopy()

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -15,7 +14,7 @@ func TestOnlyTheChosenWriteFails(t *testing.T) {
 		writes := Writes{FailAt: 2, TakesEffect: takesEffect}
 		c := writes.Client(NewClient())
 		for _, name := range []string{"a", "b", "c"} {
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}}
+			pod := &corev1.Pod{Name: name}
 			Must(t, c.Create(t.Context(), pod, client.DryRunAll))
 			failed := errors.Is(c.Create(t.Context(), pod), ErrCut)
 			exists := c.Get(t.Context(), client.ObjectKeyFromObject(pod), pod) == nil

@@ -85,7 +85,7 @@ func initialHosts(command []string) (names []string) {
 		if !is {
 			continue
 		}
-		for _, entry := range strings.Split(list, ",") {
+		for entry := range strings.SplitSeq(list, ",") {
 			_, address, _ := strings.Cut(entry, "=")
 			if peer, err := url.Parse(address); err == nil {
 				names = append(names, peer.Hostname())

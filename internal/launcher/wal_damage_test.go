@@ -26,7 +26,7 @@ type savedLog struct {
 // saveLog writes a log with one write for each list of values. A write has an entry for each value, and the state.
 func saveLog(t *testing.T, writes ...[][]byte) *savedLog {
 	t.Helper()
-	l := &savedLog{Volume: Volume{DataDir: t.TempDir()}}
+	l := &savedLog{DataDir: t.TempDir()}
 	l.path = filepath.Join(l.walDir(), "0000000000000000-0000000000000000.wal")
 	w, err := wal.Create(zap.NewNop(), l.walDir(), []byte("metadata"))
 	if err != nil {

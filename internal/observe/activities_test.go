@@ -24,9 +24,9 @@ import (
 
 // An annotation of a member names an EtcdDefrag, but the CustomResourceDefinition was deleted, and the operator has restarted since.
 func TestClusterIsObservedWithoutTheKindEtcdDefrag(t *testing.T) {
-	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c", UID: "u"}}
-	member := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-1", Labels: resource.Labels("c", "u", "member"),
-		Annotations: map[string]string{v1alpha2.AnnotationDefrag: "tidy/uid"}}}
+	cluster := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c", UID: "u"}
+	member := &v1alpha2.EtcdMember{Namespace: "n", Name: "c-1", Labels: resource.Labels("c", "u", "member"),
+		Annotations: map[string]string{v1alpha2.AnnotationDefrag: "tidy/uid"}}
 	reader := kubetest.NewClientBuilder().WithObjects(cluster, member).WithInterceptorFuncs(interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
 			if _, is := o.(*v1alpha2.EtcdDefrag); is { // the error of a manager's client, cached or not
@@ -58,9 +58,9 @@ func TestClusterIsObservedWithoutTheRightToReadEtcdDefrags(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	go func() { _ = cached.Start(ctx) }()
-	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c", UID: "u"}}
-	member := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-1", Labels: resource.Labels("c", "u", "member"),
-		Annotations: map[string]string{v1alpha2.AnnotationDefrag: "tidy/uid"}}}
+	cluster := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c", UID: "u"}
+	member := &v1alpha2.EtcdMember{Namespace: "n", Name: "c-1", Labels: resource.Labels("c", "u", "member"),
+		Annotations: map[string]string{v1alpha2.AnnotationDefrag: "tidy/uid"}}
 	store := kubetest.NewClient(cluster, member)
 	reader := func(defrags client.Reader) client.Reader {
 		return interceptor.NewClient(store, interceptor.Funcs{

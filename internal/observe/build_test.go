@@ -27,8 +27,8 @@ func healthyState() *State {
 	entry := etcd.Member{ID: 0xa1, Name: "demo-a", PeerURLs: []string{"http://demo-a.demo.ns.svc:2380"}}
 	m := &Member{
 		Object: &v1alpha2.EtcdMember{
-			ObjectMeta: metav1.ObjectMeta{Name: "demo-a", Namespace: "ns"},
-			Spec:       v1alpha2.EtcdMemberSpec{ClusterName: "demo", PeerURL: entry.PeerURLs[0], InitialCluster: "x", Bootstrap: true},
+			Name: "demo-a", Namespace: "ns",
+			Spec: v1alpha2.EtcdMemberSpec{ClusterName: "demo", PeerURL: entry.PeerURLs[0], InitialCluster: "x", Bootstrap: true},
 			Status: v1alpha2.EtcdMemberStatus{
 				MemberID: "a1", IsVoter: true, Incarnation: &v1alpha2.MemberIncarnation{MemberID: "a1", VolumeUID: "v1"},
 				Grant: &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, VolumeUID: "v1"},
@@ -38,15 +38,15 @@ func healthyState() *State {
 			Phase:      corev1.PodRunning,
 			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
 		}},
-		PVC: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{UID: types.UID("v1")}},
+		PVC: &corev1.PersistentVolumeClaim{UID: types.UID("v1")},
 		Probe: ProbeResult{Healthy: true, Status: &etcd.Status{
 			ClusterID: 0xc1, MemberID: 0xa1, Leader: 0xa1, RaftIndex: 5000, RaftAppliedIndex: 5000, RaftTerm: 2,
 		}},
 	}
 	s := &State{
 		Cluster: &v1alpha2.EtcdCluster{
-			ObjectMeta: metav1.ObjectMeta{Name: "demo", Namespace: "ns", CreationTimestamp: metav1.NewTime(noon.Add(-time.Hour))},
-			Status:     v1alpha2.EtcdClusterStatus{ClusterID: "c1", InitialMembers: []string{"demo-a"}},
+			Name: "demo", Namespace: "ns", CreationTimestamp: metav1.NewTime(noon.Add(-time.Hour)),
+			Status: v1alpha2.EtcdClusterStatus{ClusterID: "c1", InitialMembers: []string{"demo-a"}},
 		},
 		Members:    []*Member{m},
 		MemberList: &etcd.MemberList{ClusterID: 0xc1, Members: []etcd.Member{entry}},

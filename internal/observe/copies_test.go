@@ -39,7 +39,7 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 	ending.DeletionTimestamp, ending.Finalizers = &metav1.Time{Time: time.Now()}, []string{"example.com/keep"}
 	left := &v1alpha2.EtcdMember{ObjectMeta: metadata("left", "m1", "u0"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://left"}}
 	left.Status.MemberID = "a"
-	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u1"}}
+	cluster := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "u1"}
 	reader := kubetest.NewClientBuilder().WithObjects(
 		cluster, left, ending,
 		&v1alpha2.EtcdMember{ObjectMeta: metadata("restored", "m2", "u0"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://restored"}},

@@ -80,14 +80,14 @@ func TestPasswordsAreTriedInOrderAndOnlyOverTLS(t *testing.T) {
 	s := stateWithPasswords(t, "u1", root)
 	o := &Observer{ClientURL: ClientURL}
 	s.ClientTLS = nil
-	m := &Member{Object: &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-a"}}}
+	m := &Member{Object: &v1alpha2.EtcdMember{Namespace: "n", Name: "c-a"}}
 	plain, err := o.loginTargets(s, m)
 	if err != nil || len(plain) != 1 || plain[0].Username != "" {
 		t.Errorf("without TLS: %v, %v", plain, err)
 	}
 	s.ClientTLS = &tls.Config{MinVersion: tls.VersionTLS12}
 	m.Object.Spec.TLS = &v1alpha2.EtcdMemberTLS{ClientServerSecretRef: &corev1.LocalObjectReference{Name: "x"}}
-	voter := &Member{Object: &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-v"}}}
+	voter := &Member{Object: &v1alpha2.EtcdMember{Namespace: "n", Name: "c-v"}}
 	voter.Object.Status.IsVoter = true
 	voter.Pod = &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{
 		{Name: "etcd", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},

@@ -80,11 +80,11 @@ func requestReplacement(s *State) {
 func TestFailureDecidesAboutReplacement(t *testing.T) {
 	const minute = time.Minute
 	var (
-		replaceForData   = plan.Member{Damage: plan.DataLost, Failure: plan.Failure{Lost: true}}
-		waitForData      = plan.Member{Damage: plan.DataLost, Failure: plan.Failure{ReplacementCondition: "x"}}
-		replaceForOutage = plan.Member{Failure: plan.Failure{Lost: true, MayBeInfraFault: true}}
-		waitForOutage    = plan.Member{Failure: plan.Failure{MayBeInfraFault: true, ReplacementCondition: "x"}}
-		keep             = plan.Member{Failure: plan.Failure{RecoversItself: true}}
+		replaceForData   = plan.Member{Damage: plan.DataLost, Lost: true}
+		waitForData      = plan.Member{Damage: plan.DataLost, ReplacementCondition: "x"}
+		replaceForOutage = plan.Member{Lost: true, MayBeInfraFault: true}
+		waitForOutage    = plan.Member{MayBeInfraFault: true, ReplacementCondition: "x"}
+		keep             = plan.Member{RecoversItself: true}
 	)
 	justStarted := func(s *State) {
 		s.Members[0].Pod.Status.ContainerStatuses[0].State.Running.StartedAt = metav1.NewTime(noon.Add(-time.Second))
@@ -98,10 +98,10 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 		"data of others: replace at once": {withFailure("ForeignData", 0, 0), replaceForData},
 		"missing volume: replace at once": {withFailure("VolumeMissing", 0, 0), replaceForData},
 		"deleted volume: replace": {
-			func(s *State) { s.Members[0].PVC.DeletionTimestamp = &metav1.Time{Time: noon} }, plan.Member{Failure: plan.Failure{Lost: true}},
+			func(s *State) { s.Members[0].PVC.DeletionTimestamp = &metav1.Time{Time: noon} }, plan.Member{Lost: true},
 		},
 		"unreadable data: never replace": {
-			withFailure("DataUnreadable", 60*minute, 9), plan.Member{Damage: plan.DataUnusable, Failure: plan.Failure{RecoversItself: true}},
+			withFailure("DataUnreadable", 60*minute, 9), plan.Member{Damage: plan.DataUnusable, RecoversItself: true},
 		},
 		"out of memory: never replace": {withFailure("OutOfMemory", 60*minute, 99), keep},
 		"missing image: never replace": {withFailure("ImageUnavailable", 60*minute, 0), keep},
@@ -140,14 +140,14 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 
 		"a failure is over when the member answers": {whileServing(withFailure("DataLost", 0, 0)), plan.Member{}},
 		"a refused Pod is reported although it serves": {
-			whileServing(withFailure("PodRefused", minute, 0)), plan.Member{Failure: plan.Failure{PodRefusedFor: minute, RecoversItself: true}},
+			whileServing(withFailure("PodRefused", minute, 0)), plan.Member{PodRefusedFor: minute, RecoversItself: true},
 		},
 		"an injected sidecar fails: never replace":  {whileServing(withFailure("SidecarFailing", 60*minute, 99)), keep},
 		"a webhook does not answer: never replace":  {withFailure("WebhookUnavailable", 60*minute, 0), keep},
-		"replacement requested, although it serves": {requestReplacement, plan.Member{Failure: plan.Failure{ReplacementRequested: true}}},
+		"replacement requested, although it serves": {requestReplacement, plan.Member{ReplacementRequested: true}},
 		"replacement requested, and the failure is shown": {
 			allOf(withFailure("DiskFull", 0, 1), requestReplacement),
-			plan.Member{Failure: plan.Failure{ReplacementRequested: true, RecoversItself: true}},
+			plan.Member{ReplacementRequested: true, RecoversItself: true},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -155,8 +155,8 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 			tc.change(s)
 			m := BuildCluster(s, noon).Members[0]
 			got := plan.Member{
-				Damage: m.Damage, Failure: plan.Failure{ReplacementRequested: m.ReplacementRequested, PodRefusedFor: m.PodRefusedFor, Lost: m.Lost,
-					MayBeInfraFault: m.MayBeInfraFault, RecoversItself: m.RecoversItself},
+				Damage: m.Damage, ReplacementRequested: m.ReplacementRequested, PodRefusedFor: m.PodRefusedFor, Lost: m.Lost,
+				MayBeInfraFault: m.MayBeInfraFault, RecoversItself: m.RecoversItself,
 			}
 			if m.ReplacementCondition != "" {
 				got.ReplacementCondition = "x"

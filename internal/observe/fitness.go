@@ -130,8 +130,8 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 		s.setMembership(m, &p)
 		s.setHealth(m, &p)
 		s.setTimes(m, &p, now)
-		probe := fitness.Probe{Name: m.Object.Name, ID: p.ID, Serves: p.Healthy(), Leads: p.Leader(), ReadTook: m.Probe.ReadTook}
-		probe.Settings = m.FitnessSettings()
+		probe := fitness.Probe{Name: m.Object.Name, ID: p.ID, Serves: p.Healthy(), Leads: p.Leader(), ReadTook: m.Probe.ReadTook,
+			Settings: m.FitnessSettings()}
 		if isRunning(m.Pod) && !m.Probe.isFromForeignEtcd() {
 			probe.Responds = p.Responded() || m.Probe.IsLoginUnanswered()
 			probe.Unready = !resource.EtcdStatus(m.Pod).Ready

@@ -20,7 +20,6 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/proto"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -47,7 +46,7 @@ func newImpostorJoin(t *testing.T, answers impostor.Answers) *impostorJoin {
 	listener := bufconn.Listen(1 << 16)
 	t.Cleanup(impostor.Serve(listener, answers).Stop)
 	adapter := etcd.Adapter{Connect: func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }}
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo", UID: "u1"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "shop", Name: "demo", UID: "u1"}
 	c.Spec.Version = "3.6.16"
 	c.Spec.Join = &v1alpha2.JoinSpec{Endpoints: []string{"http://old:2379"}, ClusterID: impostor.ClusterID, Stage: v1alpha2.JoinLearn}
 	return &impostorJoin{
@@ -63,7 +62,7 @@ func (j *impostorJoin) LookupNetIP(ctx context.Context, _, host string) ([]netip
 
 func (j *impostorJoin) look(ctx context.Context, t *testing.T) (*State, plan.Cluster) {
 	t.Helper()
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "old-0"}}
+	pod := &corev1.Pod{Namespace: "shop", Name: "old-0"}
 	pod.Status.PodIP, pod.Status.PodIPs = impostorAddress, []corev1.PodIP{{IP: impostorAddress}}
 	podIP := func(o client.Object) []string { return []string{o.(*corev1.Pod).Status.PodIP} }
 	api := kubetest.NewClientBuilder().WithObjects(append(j.others, j.cluster.DeepCopy(), pod)...).
@@ -197,7 +196,7 @@ func TestJoinSendsNoTokenOrKeyAsAPassword(t *testing.T) {
 			pb.KV_Range_FullMethodName:          func(grpc.ServerStream) error { return rpctypes.ErrGRPCUserEmpty },
 			pb.Auth_Authenticate_FullMethodName: func(grpc.ServerStream) error { sent.Store(true); return errors.New("no") },
 		})
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "some"}, Type: tc.kind}
+		secret := &corev1.Secret{Namespace: "shop", Name: "some", Type: tc.kind}
 		secret.Data, j.others = map[string][]byte{tc.key: []byte("made up")}, []client.Object{secret}
 		j.cluster.Spec.Auth = &v1alpha2.AuthSpec{RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: "some"}, RootPasswordKey: tc.key}
 		_, seen := j.look(t.Context(), t)

@@ -113,8 +113,8 @@ func (jo *JoinObserver) buildExternalMembers() (all []plan.Member) {
 func (jo *JoinObserver) buildExternalMember(m externalMember) plan.Member {
 	e := m.entry
 	record := externalRecord(jo.cluster, m.entry)
-	p := plan.Member{Name: cmp.Or(e.Name, record.Name, FormatID(e.ID)), ID: e.ID, Role: plan.Voter}
-	p.ListedPeerURL = peerURLOf(e)
+	p := plan.Member{Name: cmp.Or(e.Name, record.Name, FormatID(e.ID)), ID: e.ID, Role: plan.Voter,
+		ListedPeerURL: peerURLOf(e)}
 	if e.Learner {
 		p.Role = plan.Learner
 	}

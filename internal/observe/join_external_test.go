@@ -55,7 +55,7 @@ func TestJoinNeedsTheSameKindOfPeerCertificates(t *testing.T) {
 			c.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Bundle: "hash"}}
 		}
 		o := &Observer{APIReader: kubetest.NewClient(resource.TrustConfigMap(c, resource.PeerPlane, "hash", ca)), Certificates: etcd.Adapter{}}
-		at := &peerURL{url: "https://old-0:2380", Destination: egress.Destination{Address: peer.Listener.Addr().String()}}
+		at := &peerURL{url: "https://old-0:2380", Address: peer.Listener.Addr().String()}
 		got := o.firstMismatch(t.Context(), c, []*peerURL{at})
 		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", name, got, tc.want)
@@ -76,7 +76,7 @@ func TestJoinGivesEtcdDistinctAndPlainNames(t *testing.T) {
 func TestJoinAsksNoConsentForAStoppedMember(t *testing.T) {
 	for stage, asks := range map[v1alpha2.JoinStage]bool{v1alpha2.JoinLearn: true, v1alpha2.JoinOwn: false} {
 		s := &State{Cluster: &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Join: &v1alpha2.JoinSpec{Stage: stage}}}}
-		s.join.endpoints = []*endpointProbe{{url: "url", ProbeResult: ProbeResult{Err: egress.ErrNotAllowed}}}
+		s.join.endpoints = []*endpointProbe{{url: "url", Err: egress.ErrNotAllowed}}
 		if got := s.Join().problemOf(&etcd.Member{ClientURLs: []string{"url"}}); (got == egress.ErrNotAllowed.Error()) != asks {
 			t.Errorf("%s: %s", stage, got)
 		}

@@ -15,25 +15,23 @@ import (
 func (s *State) buildMember(rollout *RolloutObserver, a templates, m *Member, now time.Time) plan.Member {
 	o := m.Object
 	p := plan.Member{
-		Name:        o.Name,
-		Presence:    s.presenceOf(m),
-		Removal:     removalOf(o),
-		Ready:       kube.IsReady(m.Pod),
-		ShouldPause: o.Spec.Dormant,
-		Membership: plan.Membership{
-			InitialMember: o.Spec.Bootstrap,
-			Admitted:      o.Spec.InitialCluster != "",
-			ListOutdated:  s.hasOutdatedList(m),
-			NeverServed:   m.Entry != nil && len(m.Entry.ClientURLs) == 0,
-			StartGranted:  o.Status.Grant != nil,
-			Recorded:      o.Status.Incarnation != nil,
-			RecordedVoter: o.Status.IsVoter,
-			VolumeMarked:  carriesMemberID(m),
-		},
-		Process:       plan.Process{Down: runningEtcdOf(m.Pod) == nil, EndOverdueFor: terminationOverdueFor(m, now)},
-		SettingsDrift: plan.SettingsDrift{PodOutdated: m.Pod != nil && resource.IsStale(o, m.Pod), LacksCertificate: m.lacksCertificate},
-		ClientTraffic: s.buildClients(m, now),
-		Storage:       plan.Storage{Defragmentation: buildDefragmentation(m, now), ProbeTooShort: isProbeTooShort(m)},
+		Name:          o.Name,
+		Presence:      s.presenceOf(m),
+		Removal:       removalOf(o),
+		Ready:         kube.IsReady(m.Pod),
+		ShouldPause:   o.Spec.Dormant,
+		InitialMember: o.Spec.Bootstrap,
+		Admitted:      o.Spec.InitialCluster != "",
+		ListOutdated:  s.hasOutdatedList(m),
+		NeverServed:   m.Entry != nil && len(m.Entry.ClientURLs) == 0,
+		StartGranted:  o.Status.Grant != nil,
+		Recorded:      o.Status.Incarnation != nil,
+		RecordedVoter: o.Status.IsVoter,
+		VolumeMarked:  carriesMemberID(m),
+		Down:          runningEtcdOf(m.Pod) == nil, EndOverdueFor: terminationOverdueFor(m, now),
+		PodOutdated: m.Pod != nil && resource.IsStale(o, m.Pod), LacksCertificate: m.lacksCertificate,
+		ClientTraffic:   s.buildClients(m, now),
+		Defragmentation: buildDefragmentation(m, now), ProbeTooShort: isProbeTooShort(m),
 	}
 	p.Container = s.buildContainer(m, now)
 	s.setMembership(m, &p)

@@ -22,7 +22,7 @@ import (
 )
 
 func TestMissingKindIsNotReportedAsMissingCluster(t *testing.T) {
-	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c"}}
+	cluster := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c"}
 	reader := kubetest.NewClientBuilder().WithObjects(cluster).WithInterceptorFuncs(interceptor.Funcs{
 		List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
 			return apierrors.NewNotFound(schema.GroupResource{Resource: "etcdmembers"}, "")
@@ -40,13 +40,12 @@ func TestMissingKindIsNotReportedAsMissingCluster(t *testing.T) {
 // The cache and the API server may list volumes in different orders, but both observations must lead to the same decision. Orphans are
 // volumes without an EtcdMember; volumes that are set aside have a label with the reason.
 func TestVolumesAreSortedByName(t *testing.T) {
-	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c", UID: "u"}}
+	cluster := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c", UID: "u"}
 	objects := []client.Object{cluster}
 	for _, name := range []string{"data-a", "data-b", "data-c"} {
 		for _, reason := range []string{"", "DataLost"} {
-			pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-				Namespace: "n", Name: name + reason, Labels: resource.Labels(cluster.Name, cluster.UID, "member"),
-			}}
+			pvc := &corev1.PersistentVolumeClaim{
+				Namespace: "n", Name: name + reason, Labels: resource.Labels(cluster.Name, cluster.UID, "member")}
 			pvc.Labels[v1alpha2.LabelMember] = strings.TrimPrefix(pvc.Name, "data-")
 			if reason != "" {
 				pvc.Labels[v1alpha2.LabelSetAside] = reason
@@ -89,7 +88,7 @@ func TestClonesOfVolumesAreLeftAlone(t *testing.T) {
 		}
 		return c
 	}
-	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c", UID: "u"}}
+	cluster := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c", UID: "u"}
 	m := &v1alpha2.EtcdMember{ObjectMeta: metadata("c-1", "c-1"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://c-1"}}
 	m.OwnerReferences = []metav1.OwnerReference{{Kind: "EtcdCluster", Name: "c", UID: "u", Controller: new(true)}}
 	reader := kubetest.NewClient(
@@ -120,9 +119,9 @@ func TestSnapshotsAreNotListedUnlessTheMinorVersionChanges(t *testing.T) {
 		"the spec names the next minor":       {"3.7.4", "3.6.16", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c", UID: "u"}}
+			c := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c", UID: "u"}
 			c.Spec.Version, c.Status.WantedVersion = tc.asked, tc.recorded
-			m := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-1", Labels: resource.Labels(c.Name, c.UID, "member")}}
+			m := &v1alpha2.EtcdMember{Namespace: "n", Name: "c-1", Labels: resource.Labels(c.Name, c.UID, "member")}
 			m.OwnerReferences = []metav1.OwnerReference{{Kind: "EtcdCluster", Name: c.Name, UID: c.UID, Controller: new(true)}}
 			m.Spec.Version = "3.6.16"
 			read := false
@@ -147,7 +146,7 @@ func TestSnapshotsAreNotListedUnlessTheMinorVersionChanges(t *testing.T) {
 // A startup check is a Pod, named CLUSTER-rehearsal, that tries new settings. It must count neither as a member's Pod nor as a leftover.
 func TestOnlyTheClustersOwnStartupCheckIsRead(t *testing.T) {
 	named := func(name string) *v1alpha2.EtcdCluster {
-		return &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: name, UID: types.UID("uid of " + name)}}
+		return &v1alpha2.EtcdCluster{Namespace: "n", Name: name, UID: types.UID("uid of " + name)}
 	}
 	one, other := named("one"), named("other")
 	reader := kubetest.NewClient(one, other,

@@ -4,8 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -24,9 +22,9 @@ func TestNextPeerURLFollowsMemberList(t *testing.T) {
 		"listed with another URL":   {"http://elsewhere:2380", plain},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &State{Cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c"}}}
+			s := &State{Cluster: &v1alpha2.EtcdCluster{Namespace: "n", Name: "c"}}
 			s.Cluster.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSecured}}
-			m := &Member{Object: &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-a"}}}
+			m := &Member{Object: &v1alpha2.EtcdMember{Namespace: "n", Name: "c-a"}}
 			m.Object.Spec.ClusterName, m.Object.Spec.PeerURL = "c", plain
 			if tc.listed != "" {
 				m.Entry = &etcd.Member{ID: 1, PeerURLs: []string{tc.listed}}

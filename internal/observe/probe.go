@@ -131,7 +131,7 @@ func expectedID(m *Member) uint64 {
 	if id != 0 || !m.Object.Spec.Bootstrap {
 		return id
 	}
-	for _, entry := range strings.Split(m.Object.Spec.InitialCluster, ",") {
+	for entry := range strings.SplitSeq(m.Object.Spec.InitialCluster, ",") {
 		if url, is := strings.CutPrefix(entry, m.Object.Name+"="); is {
 			return etcd.InitialMemberID(m.Object.Spec.ClusterToken, url)
 		}

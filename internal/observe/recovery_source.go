@@ -87,7 +87,7 @@ func (ro *RecoveryObserver) addSources(ctx context.Context, from client.Reader, 
 }
 
 func (ro *RecoveryObserver) addSource(name string, kind plan.SourceKind, at *v1alpha2.MemberRestore) *RecoverySource {
-	source := &RecoverySource{DataSource: plan.DataSource{Name: name, Kind: kind}, Restore: at}
+	source := &RecoverySource{Name: name, Kind: kind, Restore: at}
 	if kind != plan.OnVolume {
 		source.State = plan.Read
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -35,7 +34,7 @@ func TestATokenPermitsOneRecoveryOfOneCluster(t *testing.T) {
 		"no loss of quorum":               {quorum, "", "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &State{Cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{UID: "uid"}}}
+			s := &State{Cluster: &v1alpha2.EtcdCluster{UID: "uid"}}
 			s.Cluster.Status.ObservedGeneration = 1
 			s.Cluster.Spec.Recovery = &v1alpha2.RecoverySpec{Token: c.token}
 			if c.lost != "" {
@@ -68,7 +67,7 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 		"the reader is pending":     {corev1.PodPending, nil, plan.Reading},
 	} {
 		t.Run(name, func(t *testing.T) {
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "reader"}, Status: corev1.PodStatus{Phase: c.phase}}
+			pod := &corev1.Pod{Name: "reader", Status: corev1.PodStatus{Phase: c.phase}}
 			if c.ended != nil {
 				message, err := c.ended.Encode()
 				if err != nil {
@@ -93,7 +92,7 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 // The EtcdMembers were deleted, and a webhook refuses new ones. Their volumes (Orphans) still have the newest data, so a recovery can
 // use them.
 func TestVolumesWithoutMembersCountAsPresentData(t *testing.T) {
-	s := &State{Cluster: &v1alpha2.EtcdCluster{}, Orphans: []*corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}}
+	s := &State{Cluster: &v1alpha2.EtcdCluster{}, Orphans: []*corev1.PersistentVolumeClaim{{Name: "data-a"}}}
 	if s.Recovery().addMemberData(); len(s.recovery.Sources) != 1 {
 		t.Errorf("got %d copies of the data", len(s.recovery.Sources))
 	}
@@ -118,7 +117,7 @@ func TestSilentMemberWithoutARecordIsASourceOnlyIfItMayHaveData(t *testing.T) {
 		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := &Member{Object: &v1alpha2.EtcdMember{}, PVC: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}
+			m := &Member{Object: &v1alpha2.EtcdMember{}, PVC: &corev1.PersistentVolumeClaim{Name: "data-a"}}
 			c.change(m)
 			s := &State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*Member{m}}
 			s.Recovery().addMemberData()

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -20,7 +19,7 @@ func endBesideProxy(pod *corev1.Pod, code int32) {
 }
 
 func TestASweepIsCompleteAlthoughAProxyStillRuns(t *testing.T) {
-	c, pvc := &v1alpha2.EtcdCluster{}, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}
+	c, pvc := &v1alpha2.EtcdCluster{}, &corev1.PersistentVolumeClaim{Name: "data-a"}
 	resource.SetUnusedData(pvc, []resource.UnusedData{{Directory: "member-4/data"}})
 	pod := resource.CleanupPod(c, pvc.Name, "member-4/data", resource.AgentIntent{})
 	s := &State{Cluster: c, SetAside: []*corev1.PersistentVolumeClaim{pvc}}

@@ -18,7 +18,7 @@ import (
 
 func nightlySnapshot() *v1alpha2.EtcdSnapshot {
 	return &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "nightly"},
+		Namespace: "n", Name: "nightly",
 		Spec: v1alpha2.EtcdSnapshotSpec{
 			Destination: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups", SubPath: "db"}},
 			Compression: v1alpha2.CompressionZstd,
@@ -31,7 +31,7 @@ func nightlySnapshot() *v1alpha2.EtcdSnapshot {
 
 // restoringState is a new cluster that starts from the EtcdSnapshot nightly.
 func restoringState() *State {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c"}
 	c.Spec.Version = "3.6.16"
 	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{SnapshotRef: &corev1.LocalObjectReference{Name: "nightly"}}}
 	return &State{Cluster: c}
@@ -162,7 +162,7 @@ func TestMemberRestartsToReleaseSnapshotVolume(t *testing.T) {
 		"not if it mounts no snapshot volume": {func(_ *State, m *v1alpha2.EtcdMember) { m.Spec.Restore = nil }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, m := restoringState(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-a"}}
+			s, m := restoringState(), &v1alpha2.EtcdMember{Namespace: "n", Name: "c-a"}
 			s.Cluster.Status.ClusterID = "c1"
 			m.Spec.Bootstrap = true
 			m.Spec.Restore = &v1alpha2.MemberRestore{Source: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups"}}}

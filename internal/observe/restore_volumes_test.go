@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
@@ -37,10 +36,9 @@ func TestNewestRetainedVolumeIsChosenOnceNoneCanChange(t *testing.T) {
 				finishedReader(t, resource.InspectionPodName(s.Cluster, "b", tc.readInUse), tc.data),
 			}
 			live := kubetest.NewClient(
-				&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "a"}},
-				&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-					Namespace: "n", Name: "b", Annotations: map[string]string{v1alpha2.AnnotationSubdirectory: "member-4"},
-				}})
+				&corev1.PersistentVolumeClaim{Namespace: "n", Name: "a"},
+				&corev1.PersistentVolumeClaim{
+					Namespace: "n", Name: "b", Annotations: map[string]string{v1alpha2.AnnotationSubdirectory: "member-4"}})
 			kubetest.Must(t, s.readChosenVolumes(t.Context(), live, []string{"a", "b"}))
 			kubetest.Must(t, s.readRecoverySources(t.Context(), live))
 			got := ""
@@ -65,7 +63,7 @@ func finishedReader(t *testing.T, name string, found task.MemberData) *corev1.Po
 	agent := corev1.ContainerStatus{Name: resource.AgentContainer}
 	agent.State.Terminated = &corev1.ContainerStateTerminated{Message: string(report)}
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Status:     corev1.PodStatus{Phase: corev1.PodSucceeded, ContainerStatuses: []corev1.ContainerStatus{agent}},
+		Name:   name,
+		Status: corev1.PodStatus{Phase: corev1.PodSucceeded, ContainerStatuses: []corev1.ContainerStatus{agent}},
 	}
 }

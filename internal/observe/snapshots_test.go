@@ -23,7 +23,7 @@ func TestUpgradeSnapshotUsesOldestActiveSchedule(t *testing.T) {
 		o.Spec.Destination.PVC = &v1alpha2.PVCLocation{ClaimName: name}
 		build.WithObjects(o)
 	}
-	s := &State{Cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c"}}}
+	s := &State{Cluster: &v1alpha2.EtcdCluster{Namespace: "n", Name: "c"}}
 	from := build.Build()
 	for range 2 { // a second read must not list the schedules twice
 		if err := s.ReadSnapshots(t.Context(), from); err != nil {
@@ -41,7 +41,7 @@ func TestUpgradeSnapshotUsesOldestActiveSchedule(t *testing.T) {
 
 func TestCopyTakesNoUpgradeSnapshotInThePrefixOfItsOriginal(t *testing.T) {
 	for namespace, want := range map[string]bool{"prod": true, "staging": false} {
-		o := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "now", UID: "original"}}
+		o := &v1alpha2.EtcdSnapshot{Namespace: "prod", Name: "now", UID: "original"}
 		o.Spec.Destination.S3 = &v1alpha2.S3Location{Bucket: "etcd", Key: "prod"}
 		kubetest.Must(t, resource.RecordOrigin(o))
 		o.Namespace, o.UID = namespace, "copy"

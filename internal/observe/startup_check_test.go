@@ -16,7 +16,7 @@ import (
 
 // stateWithNewVersion is a cluster of one member of 3.6.14, whose spec asks for 3.6.16. status.template records the member's settings.
 func stateWithNewVersion() *State {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "db", UID: "uid"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "db", UID: "uid"}
 	c.Spec.Version, c.Spec.Replicas = "3.6.14", new(int32(1))
 	m := resource.Member(c, resource.MemberIntent{Ordinal: 1})
 	record := resource.TemplateOf(m)

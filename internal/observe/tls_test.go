@@ -19,7 +19,7 @@ import (
 )
 
 func stateWithTLS(change func(*v1alpha2.EtcdCluster)) *State {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c"}
 	c.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}}
 	c.Status.TLS = &v1alpha2.TLSStatus{Client: &v1alpha2.PlaneTLSStatus{Bundle: "b1"}}
 	change(c)
@@ -49,11 +49,11 @@ func TestMemberTargetUsesAvailableCertificates(t *testing.T) {
 	ca, leaf := issueCertificates(t)
 	trust := func(data string) client.Object {
 		return &corev1.ConfigMap{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-client-trust-b1"}, Data: map[string]string{pki.BundleEntry: data},
+			Namespace: "n", Name: "c-client-trust-b1", Data: map[string]string{pki.BundleEntry: data},
 		}
 	}
 	secret := func(name string) client.Object {
-		return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: name}, Data: leaf}
+		return &corev1.Secret{Namespace: "n", Name: name, Data: leaf}
 	}
 	bundle, same := string(ca[pki.BundleEntry]), func(*v1alpha2.EtcdCluster, *v1alpha2.EtcdMemberTLS) {}
 	for claim, tc := range map[string]struct {
@@ -82,7 +82,7 @@ func TestMemberTargetUsesAvailableCertificates(t *testing.T) {
 			reader := kubetest.NewClient(tc.objects...)
 			o := &Observer{Cached: reader, APIReader: reader, ClientURL: ClientURL}
 			named := func(name string) *Member {
-				return &Member{Object: &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: name}}}
+				return &Member{Object: &v1alpha2.EtcdMember{Namespace: "n", Name: name}}
 			}
 			plain, m := named("c-a"), named("c-b")
 			m.Object.Spec.TLS = &v1alpha2.EtcdMemberTLS{
@@ -134,7 +134,7 @@ func TestMemberIsQueriedAsItsPodWasStarted(t *testing.T) {
 	o := &Observer{ClientURL: ClientURL}
 	s := &State{ClientTLS: &tls.Config{MinVersion: tls.VersionTLS12}}
 	withTLS := &v1alpha2.EtcdMemberTLS{ClientServerSecretRef: &corev1.LocalObjectReference{Name: "x"}}
-	tlsVolumes := []corev1.Volume{{Name: "client-tls", VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{}}}}
+	tlsVolumes := []corev1.Volume{{Name: "client-tls", Projected: &corev1.ProjectedVolumeSource{}}}
 	for _, tc := range []struct {
 		withTLS *v1alpha2.EtcdMemberTLS // in the EtcdMember; it decides only if there is no Pod
 		pod     *corev1.Pod             // runs with TLS if it has tlsVolumes
@@ -178,9 +178,9 @@ func TestEvictionCountsBeforePodIsDeleted(t *testing.T) {
 func TestAMissingCertificateCountsOnlyIfTheNextPodNeedsIt(t *testing.T) {
 	observer := &Observer{Cached: kubetest.NewClient()}
 	for stage, lacks := range map[v1alpha2.TLSStage]bool{v1alpha2.TLSSecured: true, v1alpha2.TLSPlain: false} {
-		m := &Member{Object: &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c-a"}}}
+		m := &Member{Object: &v1alpha2.EtcdMember{Namespace: "n", Name: "c-a"}}
 		m.Object.Spec.TLS = &v1alpha2.EtcdMemberTLS{ClientServerSecretRef: &corev1.LocalObjectReference{Name: "c-a-server-tls"}}
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "c"}}
+		c := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c"}
 		c.Status.TLS = &v1alpha2.TLSStatus{Client: &v1alpha2.PlaneTLSStatus{Stage: stage, Phase: "Renewing", Bundle: "x"}}
 		observer.findMissingCertificates(t.Context(), &State{Cluster: c, Members: []*Member{m}})
 		if m.lacksCertificate != lacks {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	storagev1 "k8s.io/api/storage/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/cache"
 	testingclock "k8s.io/utils/clock/testing"
 
@@ -21,7 +20,7 @@ func TestAnAnswerIsUsedAgainUntilItIsOldOrALiveObservationReplacesIt(t *testing.
 			t.Errorf("got %v, want %v", got, want)
 		}
 	}
-	fast := &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "fast"}, AllowVolumeExpansion: new(true)}
+	fast := &storagev1.StorageClass{Name: "fast", AllowVolumeExpansion: new(true)}
 	expect(false, classGone)
 	kubetest.Must(t, api.Create(t.Context(), fast))
 	expect(false, classGone)

@@ -185,7 +185,7 @@ func TestMemberThatRefusesItsDataShowsThatNewerEtcdWroteIt(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			s := stateWithNewVersion()
 			m := s.Members[0]
-			m.Pod = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "pod"}}
+			m.Pod = &corev1.Pod{UID: "pod"}
 			m.Object.Status.PodUID, m.Object.Status.Failure = "pod", refused.DeepCopy()
 			tc.change(m)
 			if got := s.needsNewerEtcd(); got != tc.want {
@@ -229,7 +229,7 @@ func TestOnlyRestorableSnapshotAllowsUpgrade(t *testing.T) {
 		"of an earlier cluster":        func(s *v1alpha2.EtcdSnapshotStatus) { s.Artifact.ClusterID = "c0" },
 		"that failed its verification": func(s *v1alpha2.EtcdSnapshotStatus) { s.Conditions[0].Status = metav1.ConditionFalse },
 	} {
-		o := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Name: "now"}, Status: v1alpha2.EtcdSnapshotStatus{
+		o := &v1alpha2.EtcdSnapshot{Name: "now", Status: v1alpha2.EtcdSnapshotStatus{
 			Phase: v1alpha2.SnapshotComplete, CompletedAt: &metav1.Time{Time: noon}, Artifact: &v1alpha2.SnapshotArtifact{ClusterID: "c1"},
 			Conditions: []metav1.Condition{{Type: v1alpha2.ConditionVerified, Status: metav1.ConditionTrue}},
 		}}

@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -43,7 +42,7 @@ func TestDiskState(t *testing.T) {
 		},
 		"a volume that is being deleted": {
 			requested: "1Gi", wanted: "1Gi", class: classNotExpandable,
-			change: func(c *corev1.PersistentVolumeClaim) { c.DeletionTimestamp = ptr.To(metav1.NewTime(now)) },
+			change: func(c *corev1.PersistentVolumeClaim) { c.DeletionTimestamp = new(metav1.NewTime(now)) },
 		},
 		"a volume that does not exist yet": {
 			requested: "1Gi", wanted: "2Gi", want: plan.Disk{NotRequested: true},
@@ -53,7 +52,7 @@ func TestDiskState(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := &v1alpha2.EtcdMember{Spec: v1alpha2.EtcdMemberSpec{Storage: v1alpha2.StorageSpec{Size: resource.MustParse(tc.requested)}}}
 			pvc := &corev1.PersistentVolumeClaim{
-				Spec:   corev1.PersistentVolumeClaimSpec{StorageClassName: ptr.To("ssd")},
+				Spec:   corev1.PersistentVolumeClaimSpec{StorageClassName: new("ssd")},
 				Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound, Capacity: storage("1Gi")},
 			}
 			if tc.change != nil {
@@ -74,7 +73,7 @@ func TestMemberIsReplacedIfItsPVCCannotLowerATooLargeRequest(t *testing.T) {
 	s := healthyState()
 	m := s.Members[0]
 	s.Cluster.Spec.Storage.Size, m.Object.Spec.Storage.Size = resource.MustParse("2Gi"), resource.MustParse("2Gi")
-	m.PVC.Spec.StorageClassName, s.classes = ptr.To("fast"), map[string]class{"fast": classExpands}
+	m.PVC.Spec.StorageClassName, s.classes = new("fast"), map[string]class{"fast": classExpands}
 	m.PVC.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Ti")}
 	m.PVC.Status = corev1.PersistentVolumeClaimStatus{
 		Phase: corev1.ClaimBound, Capacity: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")},
@@ -112,7 +111,7 @@ func TestVolumeThatGrowsAtRestartGetsOneRestart(t *testing.T) {
 			s.Cluster.Spec.Storage.Size, m.Object.Spec.Storage.Size = resource.MustParse("2Gi"), resource.MustParse("2Gi")
 			s.Cluster.Spec.UpdateStrategy.Type = v1alpha2.UpdateOnDelete
 			m.Pod.CreationTimestamp = metav1.NewTime(noon.Add(-time.Hour))
-			m.PVC.Spec.StorageClassName, s.classes = ptr.To("offline"), map[string]class{"offline": classExpands}
+			m.PVC.Spec.StorageClassName, s.classes = new("offline"), map[string]class{"offline": classExpands}
 			m.PVC.Status = corev1.PersistentVolumeClaimStatus{
 				Phase: corev1.ClaimBound, Capacity: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")},
 				Conditions: []corev1.PersistentVolumeClaimCondition{{

@@ -4,7 +4,6 @@ import (
 	"context"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -16,15 +15,15 @@ import (
 )
 
 func requestFor(name string) reconcile.Request {
-	return reconcile.Request{NamespacedName: client.ObjectKey{Namespace: "ns", Name: name}}
+	return reconcile.Request{Namespace: "ns", Name: name}
 }
 
 // operatorSeeing returns an operator with the cluster demo and its member a, and these values of the annotation reconcile.
 func operatorSeeing(cached, live string) *Operator {
 	store := func(value string) client.Client {
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}}
+		c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo"}
 		c.Annotations = map[string]string{v1alpha2.AnnotationReconcile: value}
-		m := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "a"}}
+		m := &v1alpha2.EtcdMember{Namespace: "ns", Name: "a"}
 		m.Spec.ClusterName = c.Name
 		return kubetest.NewClientBuilder().WithObjects(c, m).Build()
 	}

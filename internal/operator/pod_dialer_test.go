@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
@@ -21,8 +20,8 @@ func TestOperatorFindsMembersWithoutDNS(t *testing.T) {
 	defer listener.Close()
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
 
-	up := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "demo-up"}, Status: corev1.PodStatus{PodIP: "127.0.0.1"}}
-	pending := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "demo-pending"}}
+	up := &corev1.Pod{Namespace: "team", Name: "demo-up", Status: corev1.PodStatus{PodIP: "127.0.0.1"}}
+	pending := &corev1.Pod{Namespace: "team", Name: "demo-pending"}
 	ended := up.DeepCopy()
 	ended.Name, ended.Status.Phase = "demo-ended", corev1.PodSucceeded
 	dialer := podDialer{pods: kubetest.NewClient(up, pending, ended), tcp: net.Dialer{Timeout: 10 * time.Second}}

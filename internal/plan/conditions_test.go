@@ -7,9 +7,9 @@ import (
 
 func TestWhenAClusterIsDegraded(t *testing.T) {
 	well := Member{Role: Voter, Health: Serves, Ready: true}
-	requested, silent, broken := well, Member{Role: Voter}, Member{Role: Voter, Damage: DataUnusable, Failure: Failure{Lost: true}}
+	requested, silent, broken := well, Member{Role: Voter}, Member{Role: Voter, Damage: DataUnusable, Lost: true}
 	requested.ReplacementRequested, requested.Problem = true, problemRequested
-	refused := Member{Name: "a", Role: Voter, Failure: Failure{LossReason: "PodRefused", Problem: "PodRefused: exceeded quota"}}
+	refused := Member{Name: "a", Role: Voter, LossReason: "PodRefused", Problem: "PodRefused: exceeded quota"}
 	for claim, tc := range map[string]struct {
 		members  []Member
 		size     int  // spec.replicas; 0 pauses the cluster

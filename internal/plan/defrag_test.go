@@ -31,7 +31,7 @@ func TestDefragRuleSelectsMembersWithFreeSpace(t *testing.T) {
 		"nearly full, with little free space":     {quota, 1700, 1690, false},
 		"100 MiB free, but far from the quota":    {quota, 300, 200, false},
 	} {
-		if got := tc.rule.Selects(Member{Storage: Storage{DBSize: tc.size * mib, Quota: 2048 * mib}}, tc.inUse*mib); got != tc.want {
+		if got := tc.rule.Selects(Member{DBSize: tc.size * mib, Quota: 2048 * mib}, tc.inUse*mib); got != tc.want {
 			t.Errorf("%s: got %v", claim, got)
 		}
 	}

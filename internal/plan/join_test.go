@@ -83,7 +83,7 @@ func groupsOf(firstID uint64, states ...string) [][]Member {
 		for i := from; i < len(states) && len(group) < 3; i++ {
 			id := firstID + uint64(len(group))
 			m := Member{Name: fmt.Sprintf("%d (%s)", id, states[i]), ID: id}
-			for _, word := range strings.Fields(states[i]) {
+			for word := range strings.FieldsSeq(states[i]) {
 				words[word](&m)
 			}
 			extend(append(slices.Clone(group), m), i)

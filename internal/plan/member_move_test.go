@@ -51,8 +51,8 @@ func votersAt(places ...string) (ms []Member) {
 	for i, place := range places {
 		ms = append(ms, Member{
 			Name: memberLetters[i : i+1], Role: Voter, Health: Serves, Ready: true,
-			Membership: Membership{Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true}, Process: Process{UpFor: time.Hour},
-			Placement: Placement{Topology: parsePlace(place), Cordoned: No},
+			Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true, UpFor: time.Hour,
+			Topology: parsePlace(place), Cordoned: No,
 		})
 	}
 	return ms

@@ -83,15 +83,13 @@ func (w *world) observeMember(i int) Member {
 	actual := w.members[i]
 	m := Member{
 		Name: memberLetters[i : i+1], ID: uint64(i + 1), Role: actual.role, ShouldPause: actual.paused,
-		Presence: max(stateIf(actual.process == noPod, PodStopped), stateIf(actual.gone, PodAndVolumeGone)),
-		Removal:  max(stateIf(actual.leaving, RemovalWanted), stateIf(actual.removalConfirmed, RemovalConfirmed)),
-		Damage:   max(stateIf(actual.broken, DataUnusable), stateIf(actual.lost, DataLost)),
-		Membership: Membership{
-			InitialMember: actual.initialMember, Admitted: actual.admitted, Recorded: actual.recorded, RecordedVoter: actual.recordedVoter,
-			VolumeRecordsVote: actual.volumeRecordsVote, StartGranted: actual.granted || actual.admitted, VolumeMarked: actual.recorded,
-		},
-		Process: Process{Starting: actual.process == starting, Down: actual.process == noPod || actual.process == down},
-		Failure: Failure{Lost: actual.lost, ReplacementRequested: actual.replacementRequested, ReplacementRecorded: actual.replacementRecorded},
+		Presence:      max(stateIf(actual.process == noPod, PodStopped), stateIf(actual.gone, PodAndVolumeGone)),
+		Removal:       max(stateIf(actual.leaving, RemovalWanted), stateIf(actual.removalConfirmed, RemovalConfirmed)),
+		Damage:        max(stateIf(actual.broken, DataUnusable), stateIf(actual.lost, DataLost)),
+		InitialMember: actual.initialMember, Admitted: actual.admitted, Recorded: actual.recorded, RecordedVoter: actual.recordedVoter,
+		VolumeRecordsVote: actual.volumeRecordsVote, StartGranted: actual.granted || actual.admitted, VolumeMarked: actual.recorded,
+		Starting: actual.process == starting, Down: actual.process == noPod || actual.process == down,
+		Lost: actual.lost, ReplacementRequested: actual.replacementRequested, ReplacementRecorded: actual.replacementRecorded,
 	}
 	if actual.lost {
 		m.LossReason = "DataLost"

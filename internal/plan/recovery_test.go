@@ -226,8 +226,8 @@ func TestDataIsCompleteIfTheLogsOverlapWithEveryQuorum(t *testing.T) {
 
 // After a recovery, the log of the new cluster begins again with low terms.
 func TestLogsOfDifferentClustersAreComparedByRevision(t *testing.T) {
-	before := DataSource{Name: "before", State: Read, Position: Position{ClusterID: "a", Term: 9, Index: 5000, Revision: 4000}}
-	after := DataSource{Name: "after", State: Read, Position: Position{ClusterID: "b", Term: 2, Index: 20, Revision: 1_000_004_010}}
+	before := DataSource{Name: "before", State: Read, ClusterID: "a", Term: 9, Index: 5000, Revision: 4000}
+	after := DataSource{Name: "after", State: Read, ClusterID: "b", Term: 2, Index: 20, Revision: 1_000_004_010}
 	for _, sources := range [][]DataSource{{before, after}, {after, before}} {
 		if newest, _ := (Recovery{Sources: sources}).NewestData(); newest.Name != "after" {
 			t.Errorf("the newest data is that from %s the recovery", newest.Name)

@@ -20,8 +20,8 @@ func (c *Cluster) parseAutoscaling(arg datadriven.CmdArg) bool {
 	set, known := map[string]func(){
 		"recommends": func() {
 			c.Rollout.HasRecord, c.Autoscaling = true, &Autoscaling{
-				Autoscaler: Autoscaler{Name: "v", Method: InPlaceOrRestart, Target: amounts, ScalesLimits: true},
-				Requests:   Amounts{100, 1000 << 20}, SinceChange: time.Hour,
+				Name: "v", Method: InPlaceOrRestart, Target: amounts, ScalesLimits: true,
+				Requests: Amounts{100, 1000 << 20}, SinceChange: time.Hour,
 			}
 		},
 		"min-allowed":    func() { a.Min = amounts },

@@ -100,7 +100,7 @@ func playRoll(t *testing.T, c Cluster) {
 func TestTheOnlyVoterRestartsBeforeAJoinThatNeedsItsNewPeerURL(t *testing.T) {
 	for _, old := range []bool{true, false} {
 		c := Cluster{Want: 3, ClusterID: 1, HasMemberList: true,
-			Members: []Member{{Name: "a", PeerURLs: PeerURLs{ListensOnOldURL: old}}, {Name: "b", Role: Learner}}}
+			Members: []Member{{Name: "a", ListensOnOldURL: old}, {Name: "b", Role: Learner}}}
 		words["well"](&c.Members[0])
 		if got := MayStillRestart(c, "a"); got.Allowed() != old {
 			t.Errorf("it listens on its old URL: %t; the refusal is %q", old, got)

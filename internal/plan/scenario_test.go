@@ -497,7 +497,7 @@ func parseMember(t *testing.T, d *datadriven.TestData, i int, line string) Membe
 	t.Helper()
 	head, problem, _ := strings.Cut(line, " # ")
 	f := strings.Fields(head)
-	m := Member{Name: f[0], ID: uint64(i + 1), Failure: Failure{Problem: problem}}
+	m := Member{Name: f[0], ID: uint64(i + 1), Problem: problem}
 	for _, w := range f[1:] {
 		if strings.Contains(w, "=") {
 			continue // a version, for parseVersion

@@ -23,7 +23,7 @@ func TestAdviceForAFullDatabaseFollowsItsContents(t *testing.T) {
 		"no metrics":           {metrics{}, usage, "only after a compaction"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := Member{Name: "a", Storage: Storage{DBSize: 8 << 20, DBInUse: 8 << 20, Quota: 8 << 20}}
+			m := Member{Name: "a", DBSize: 8 << 20, DBInUse: 8 << 20, Quota: 8 << 20}
 			c := Cluster{Want: 1, ClusterID: 1, HasMemberList: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{m}}
 			c.Origin = PreviousClusterSigns{Namespace: "prod", Name: "shop"}
 			words["well"](&c.Members[0])
@@ -44,7 +44,7 @@ func TestAdviceForAFullDatabaseFollowsItsContents(t *testing.T) {
 }
 
 func TestATinyQuotaIsNotBlamedOnTheVolume(t *testing.T) {
-	m := Member{Name: "a", Storage: Storage{DBSize: 1 << 20, DBInUse: 1 << 20, Quota: 1 << 20}}
+	m := Member{Name: "a", DBSize: 1 << 20, DBInUse: 1 << 20, Quota: 1 << 20}
 	c := Cluster{Alarms: []Alarm{{ID: 1}}, Members: []Member{m}, Space: Space{Volume: 1 << 30}}
 	if got := spaceAdvice(c, m); strings.Contains(got, "volume") || strings.Contains(got, "0 MiB") {
 		t.Error(got)

@@ -79,7 +79,7 @@ func TestNoAutomaticDefragmentationWithTooLittleRoom(t *testing.T) {
 		},
 		"removing data is not enough": func(c *Cluster) { c.Space.Volume = 8200 * mib },
 	} {
-		m := Member{Name: "a", Storage: Storage{DBSize: 8000 * mib, DBInUse: 3000 * mib, Quota: 8192 * mib}}
+		m := Member{Name: "a", DBSize: 8000 * mib, DBInUse: 3000 * mib, Quota: 8192 * mib}
 		c := Cluster{Want: 1, ClusterID: 1, HasMemberList: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{m}}
 		words["well"](&c.Members[0])
 		change(&c)
@@ -114,7 +114,7 @@ func TestOldEtcdIsDefragmentedIfAnyMemberReportsFreeSpace(t *testing.T) {
 // The default volume has 1 GiB, and the quota is half of it. A user has deleted two thirds of a full database.
 func TestAFullDatabaseOfTheDefaultSizeIsDefragmented(t *testing.T) {
 	c := Cluster{Want: 1, ClusterID: 1, HasMemberList: true, Alarms: []Alarm{{ID: 1}}, Space: Space{Quota: 512 << 20, Volume: 1 << 30},
-		Members: []Member{{Name: "a", Storage: Storage{DBSize: 512 << 20, DBInUse: 170 << 20, Quota: 512 << 20, CanShortenWAL: true}}}}
+		Members: []Member{{Name: "a", DBSize: 512 << 20, DBInUse: 170 << 20, Quota: 512 << 20, CanShortenWAL: true}}}
 	m := &c.Members[0]
 	words["well"](m)
 	if d := Next(c); d.Rule == "defragment" || !needsShorterWAL(c, *m) {

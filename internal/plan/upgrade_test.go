@@ -61,7 +61,7 @@ func healthyCluster(wanted, recorded string, given ...string) Cluster {
 			storage = ""
 		}
 		c.Members = append(c.Members, Member{
-			Name: name, ID: uint64(i + 1), Role: Voter, Health: Serves, Ready: true, Membership: Membership{Recorded: true, RecordedVoter: true},
+			Name: name, ID: uint64(i + 1), Role: Voter, Health: Serves, Ready: true, Recorded: true, RecordedVoter: true,
 		})
 		c.Versions.Members = append(c.Versions.Members, MemberVersion{Name: name, Given: v, Runs: v, Storage: storage})
 		c.Versions.Cluster = minor.MinorString() + ".0"

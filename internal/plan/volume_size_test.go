@@ -26,7 +26,7 @@ func TestAllVolumesAreExpandedOneByOne(t *testing.T) {
 		var drivers [3]storageDriver
 		for i, name := range []string{"a", "b", "c"} {
 			drivers[i] = storageDriver(mix / 8 / []int{1, int(numDrivers), int(numDrivers * numDrivers)}[i] % int(numDrivers))
-			m := Member{Name: name, ID: uint64(i + 1), Role: Voter, Membership: Membership{Admitted: true, Recorded: true, RecordedVoter: true}}
+			m := Member{Name: name, ID: uint64(i + 1), Role: Voter, Admitted: true, Recorded: true, RecordedVoter: true}
 			if mix>>i&1 == 0 {
 				m.Health, m.Ready = Serves, true
 			}

@@ -193,7 +193,7 @@ func addReloadableEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	if in.Source.Root != "" {
 		pod.Containers[0].Env = append(pod.Containers[0].Env, corev1.EnvVar{Name: task.EnvEtcdUser, Value: RootUser})
 		mountFiles(pod, volumeLogin, task.EtcdLoginRoot, []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{
-			LocalObjectReference: corev1.LocalObjectReference{Name: in.Source.Root}, Optional: new(true),
+			Name: in.Source.Root, Optional: new(true),
 			Items: []corev1.KeyToPath{{Key: rootPassword, Path: task.PasswordFile}, {Key: rootNextPassword, Path: task.NextPasswordFile}},
 		}}})
 	}

@@ -12,7 +12,7 @@ import (
 // TestVolumesKeepPruningToolsAway checks the annotations that keep Argo CD, Flux and Helm from deleting a volume: on a new volume, and
 // on an existing one that lacks them. Values that others have set, "theirs", stay. Only the operator may set the UID of the member.
 func TestVolumesKeepPruningToolsAway(t *testing.T) {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u1"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "u1"}
 	c.Spec.AdditionalMetadata = &v1alpha2.AdditionalMetadata{Annotations: map[string]string{
 		"team": "a", "helm.sh/resource-policy": "theirs", v1alpha2.AnnotationMemberUID: "forged",
 	}}
@@ -50,7 +50,7 @@ func TestVolumesKeepPruningToolsAway(t *testing.T) {
 // The operator writes the UID of an object into an annotation of that object. A copy, for example from a backup tool, has the annotation
 // of the original but a new UID.
 func TestCopiesAreRecognized(t *testing.T) {
-	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{UID: "v1"}}
+	pvc := &corev1.PersistentVolumeClaim{UID: "v1"}
 	if IsCopy(pvc) {
 		t.Error("a volume without the annotation of its UID counts as a copy")
 	}
@@ -60,7 +60,7 @@ func TestCopiesAreRecognized(t *testing.T) {
 	if IsCopy(pvc) || !IsCopy(copied) {
 		t.Error("the original counts as a copy, or the volume with another UID does not")
 	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "p2", Annotations: map[string]string{v1alpha2.AnnotationUID: "p1"}}}
+	pod := &corev1.Pod{UID: "p2", Annotations: map[string]string{v1alpha2.AnnotationUID: "p1"}}
 	if !IsCopiedPod(pod) {
 		t.Error("a Pod with another UID than in its annotation does not count as a copy")
 	}

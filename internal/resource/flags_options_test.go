@@ -15,8 +15,8 @@ import (
 
 // optionFields returns the JSON names of the options in the API.
 func optionFields() (names []string) {
-	for i := range reflect.TypeFor[v1alpha2.EtcdOptions]().NumField() {
-		tag, _, _ := strings.Cut(reflect.TypeFor[v1alpha2.EtcdOptions]().Field(i).Tag.Get("json"), ",")
+	for field := range reflect.TypeFor[v1alpha2.EtcdOptions]().Fields() {
+		tag, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		names = append(names, tag)
 	}
 	return names

@@ -23,7 +23,7 @@ const clusterUID = "5f0c5c5e-8f0b-4a6c-9d8e-3b7a1c2d4e5f"
 
 func plainCluster() *v1alpha2.EtcdCluster {
 	return &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "db", UID: clusterUID},
+		Namespace: "prod", Name: "db", UID: clusterUID,
 		Spec: v1alpha2.EtcdClusterSpec{
 			Replicas: new(int32(3)),
 			Version:  "3.6.16",

@@ -43,7 +43,7 @@ func inheritedClusters() map[string]*v1alpha2.EtcdCluster {
 // inheritedMember returns a member of such a cluster, after this operator has added its own fields to the EtcdMember.
 func inheritedMember(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdMember {
 	m := &v1alpha2.EtcdMember{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: inheritedName, UID: "member-uid"},
+		Namespace: c.Namespace, Name: inheritedName, UID: "member-uid",
 		Spec: v1alpha2.EtcdMemberSpec{
 			ClusterName: c.Name, ClusterToken: "prod-db-" + clusterUID, Version: c.Spec.Version, Storage: c.Spec.Storage, Replicas: new(int32(1)),
 			InitialCluster: "db-5r2pq=http://db-5r2pq.db.prod.svc:2380," + inheritedName + "=http://" + inheritedName + ".db.prod.svc:2380",
@@ -86,9 +86,10 @@ func inheritedPod(m *v1alpha2.EtcdMember) *corev1.Pod {
 	if m.Spec.TLS != nil {
 		scheme, certificates = "https", []string{"--cert-file=/etc/etcd/tls/client/tls.crt", "--peer-cert-file=/etc/etcd/tls/peer/tls.crt"}
 		for _, plane := range []string{"client", "peer"} {
-			volumes = append(volumes, corev1.Volume{Name: "tls-" + plane, VolumeSource: corev1.VolumeSource{
+			volumes = append(volumes, corev1.Volume{
+				Name:   "tls-" + plane,
 				Secret: &corev1.SecretVolumeSource{SecretName: "db-" + plane + "-tls"},
-			}})
+			})
 		}
 	}
 	command := []string{
@@ -97,7 +98,7 @@ func inheritedPod(m *v1alpha2.EtcdMember) *corev1.Pod {
 		"--initial-cluster=" + m.Spec.InitialCluster, "--initial-cluster-state=existing",
 	}
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: m.Name, UID: "pod-uid", Labels: inheritedLabels()},
+		Namespace: m.Namespace, Name: m.Name, UID: "pod-uid", Labels: inheritedLabels(),
 		Spec: corev1.PodSpec{
 			Hostname: m.Name, Subdomain: "db", Volumes: volumes,
 			Containers: []corev1.Container{{Name: "etcd", Image: "registry.example/etcd:v3.6.16", Command: append(command, certificates...)}},
@@ -237,13 +238,12 @@ func TestLabelsOfInheritedObjectsStayExceptTheComponent(t *testing.T) {
 
 // inheritedPVC returns the PVC that version 0.5 created for a member.
 func inheritedPVC() *corev1.PersistentVolumeClaim {
-	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+	return &corev1.PersistentVolumeClaim{
 		Namespace: "prod", Name: "data-" + inheritedName, UID: "volume-uid", Labels: inheritedLabels(),
 		OwnerReferences: []metav1.OwnerReference{{
 			APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdMember", Name: inheritedName, UID: "member-uid",
 			Controller: new(true), BlockOwnerDeletion: new(true),
-		}},
-	}}
+		}}}
 }
 
 // Version 0.5 made the EtcdMember the only owner of its PVC. SharePVC adds the cluster, so that the PVC outlives the EtcdMember.
@@ -363,7 +363,7 @@ func TestTheDataDirectoryIsFoundFromThePodOrThePVC(t *testing.T) {
 // After "helm rollback", version 0.5 creates Pods with its own labels, and leaves the selector of the PodDisruptionBudget as it is.
 // So the selector must match the voters of that version. It matches no learner, so the one learner here does not raise minAvailable.
 func TestBudgetOfAnInheritedClusterSuitsVersion05(t *testing.T) {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo", UID: "u"}}
+	c := &v1alpha2.EtcdCluster{Name: "demo", UID: "u"}
 	c.Status.TakeOver = &v1alpha2.TakeOverStatus{Phase: v1alpha2.TakeOverComplete}
 	budget := resource.DisruptionBudget(c, 3, 3, 1)
 	selector, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)

@@ -12,7 +12,7 @@ import (
 // Pods of version 0.5 have no annotation that describes their image.
 func TestAnInheritedPodMayHaveACustomImage(t *testing.T) {
 	c := plainCluster()
-	c.Status.Template = &v1alpha2.MemberTemplate{Customization: v1alpha2.Customization{ImageTagSuffix: "-fips"}}
+	c.Status.Template = &v1alpha2.MemberTemplate{ImageTagSuffix: "-fips"}
 	pod := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{
 		{Name: "etcd", Image: "etcd:v3.6.16-fips", Command: []string{"etcd"}},
 	}}}

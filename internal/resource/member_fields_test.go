@@ -56,8 +56,8 @@ func fill(v reflect.Value, word string) {
 		v.Set(reflect.MakeMap(v.Type()))
 		v.SetMapIndex(filled(v.Type().Key(), word), filled(v.Type().Elem(), word))
 	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			fill(v.Field(i), word)
+		for _, field := range v.Fields() {
+			fill(field, word)
 		}
 	}
 }

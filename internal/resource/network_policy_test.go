@@ -8,7 +8,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -34,8 +33,8 @@ func networkOf(t *testing.T, c *v1alpha2.EtcdCluster, spec v1alpha2.NetworkPolic
 	}
 	add := func(namespace, name string, has labels.Set) {
 		n.Pods = append(n.Pods, corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: has},
-			Status:     corev1.PodStatus{PodIP: fmt.Sprintf("192.0.2.%d", len(n.Pods)+1)},
+			Namespace: namespace, Name: name, Labels: has,
+			Status: corev1.PodStatus{PodIP: fmt.Sprintf("192.0.2.%d", len(n.Pods)+1)},
 		})
 	}
 	add("outside", "store", nil)
@@ -50,7 +49,7 @@ func networkOf(t *testing.T, c *v1alpha2.EtcdCluster, spec v1alpha2.NetworkPolic
 	inherited := labels.Set{v1alpha2.LabelCluster: "db", "app.kubernetes.io/name": "etcd", "app.kubernetes.io/component": "db-0"}
 	add("prod", "inherited", inherited)
 	add("prod", "inherited-job", labels.Merge(inherited, labels.Set{batchv1.JobNameLabel: "now-snapshot"}))
-	s := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Name: "now"}}
+	s := &v1alpha2.EtcdSnapshot{Name: "now"}
 	s.Spec.ClusterRef.Name, s.Spec.Destination.S3 = c.Name, &v1alpha2.S3Location{}
 	for name, kind := range map[string]task.Kind{"save": task.Save, "verify": task.Verify, "delete": task.Delete} {
 		job, err := resource.AgentJob(s, resource.AgentIntent{Kind: kind, Members: &c.Spec})
@@ -91,7 +90,7 @@ func expectFlows(t *testing.T, n firewall.Network, allowed bool, flows ...string
 
 func TestNetworkPoliciesAllowWhatDefaultDenyBlocks(t *testing.T) {
 	n := networkOf(t, fullCluster(), v1alpha2.NetworkPolicySpec{Clients: []v1alpha2.NetworkPeer{}})
-	deny := networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "prod"}}
+	deny := networkingv1.NetworkPolicy{Namespace: "prod"}
 	deny.Spec.PolicyTypes = []networkingv1.PolicyType{networkingv1.PolicyTypeIngress, networkingv1.PolicyTypeEgress}
 	n.Policies = append(n.Policies, deny)
 	expectFlows(t, n, true, ownFlows...)

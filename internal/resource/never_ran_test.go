@@ -31,8 +31,8 @@ func TestNeverRan(t *testing.T) {
 		"it rejected a Pod in memory":   {func(p *pod, _ *container) { p.Status, p.Spec.Volumes = rejected, nil }, false},
 	} {
 		p := &pod{}
-		p.Spec.Volumes = []corev1.Volume{{Name: volumeData, VolumeSource: corev1.VolumeSource{
-			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
+		p.Spec.Volumes = []corev1.Volume{{Name: volumeData,
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}
 		p.Status.Phase = corev1.PodFailed
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: EtcdContainer, State: ended}}
 		tt.change(p, &p.Status.ContainerStatuses[0])

@@ -29,11 +29,11 @@ func addressesVolume() corev1.Volume {
 		field := &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.annotations['" + annotation + "']"}
 		return corev1.DownwardAPIVolumeFile{Path: name, FieldRef: field}
 	}
-	return corev1.Volume{Name: volumeAddresses, VolumeSource: corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
+	return corev1.Volume{Name: volumeAddresses, DownwardAPI: &corev1.DownwardAPIVolumeSource{
 		Items: []corev1.DownwardAPIVolumeFile{
 			file(addressesFile, v1alpha2.AnnotationPeerAddresses), file(restartFile, v1alpha2.AnnotationRestartBefore),
 		},
-	}}}
+	}}
 }
 
 func addressesMounts() []corev1.VolumeMount {

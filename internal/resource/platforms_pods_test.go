@@ -75,8 +75,8 @@ func memberVariants(platformIDs bool) (all []builtPod) {
 		"Pod from an archive":          restoring(v1alpha2.MemberRestore{Source: bucket, Until: &v1alpha2.ArchiveTarget{}}),
 		"Pod of a standby":             restoring(v1alpha2.MemberRestore{Source: bucket, Until: &v1alpha2.ArchiveTarget{}, Standby: true}),
 	} {
-		first := builtPod{name: name, member: m}
-		first.Pod = resource.Pod(m, resource.PodIntent{PlatformUserIDs: platformIDs, Grant: resource.GrantEmpty, MayFormCluster: true})
+		first := builtPod{name: name, member: m,
+			Pod: resource.Pod(m, resource.PodIntent{PlatformUserIDs: platformIDs, Grant: resource.GrantEmpty, MayFormCluster: true})}
 		if m.Spec.Restore != nil {
 			first.scratchBytes = databaseBytes
 		}

@@ -25,8 +25,8 @@ func volumes(m *v1alpha2.EtcdMember) []corev1.Volume {
 	certificates, _ := tlsVolumes(m.Spec.TLS)
 	return append([]corev1.Volume{
 		{Name: volumeData, VolumeSource: data},
-		{Name: volumeLauncher, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
-		{Name: volumeState, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
+		{Name: volumeLauncher, EmptyDir: &corev1.EmptyDirVolumeSource{}},
+		{Name: volumeState, EmptyDir: &corev1.EmptyDirVolumeSource{}},
 		addressesVolume(),
 	}, certificates...)
 }
@@ -184,9 +184,9 @@ func readinessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
 
 func probe(path string, period, timeout, failures int32) *corev1.Probe {
 	return &corev1.Probe{
-		ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{
+		HTTPGet: &corev1.HTTPGetAction{
 			Path: path, Port: intstr.FromString("metrics"), Scheme: corev1.URISchemeHTTP,
-		}},
+		},
 		PeriodSeconds:    period,
 		TimeoutSeconds:   timeout,
 		FailureThreshold: failures,

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -40,7 +39,7 @@ func HideProxyCredentials(proxy []corev1.EnvVar) ([]corev1.EnvVar, *corev1.Secre
 		return proxy, nil
 	}
 	labels := map[string]string{labelManagedBy: "etcd-operator", labelComponent: "proxy"}
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: proxySecretName(data), Labels: labels}, Data: data, Immutable: new(true)}
+	secret := &corev1.Secret{Name: proxySecretName(data), Labels: labels, Data: data, Immutable: new(true)}
 	excludeFromBackups(&secret.ObjectMeta)
 	hidden := slices.Clone(proxy)
 	for i, v := range hidden {

@@ -219,7 +219,7 @@ func TransferSecret(c *v1alpha2.EtcdCluster) *corev1.Secret {
 
 func mountTransferSecret(c *v1alpha2.EtcdCluster, pod *corev1.PodSpec) {
 	mountFiles(pod, volumeTransferTLS, task.TransferTLSRoot, []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{
-		LocalObjectReference: corev1.LocalObjectReference{Name: TransferSecret(c).Name},
+		Name: TransferSecret(c).Name,
 	}}})
 }
 

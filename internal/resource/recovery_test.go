@@ -56,12 +56,11 @@ func TestSnapshotsWithDiscardedWritesAreNoAncestors(t *testing.T) {
 
 func TestAVolumeThatIsTakenOverKeepsItsPreviousData(t *testing.T) {
 	aside := func(name, token, at string) corev1.PersistentVolumeClaim {
-		return corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+		return corev1.PersistentVolumeClaim{
 			Name: name, Labels: map[string]string{v1alpha2.LabelSetAside: v1alpha2.SetAsideRecovered},
 			Annotations: map[string]string{
 				v1alpha2.AnnotationSetAsideAt: at, v1alpha2.AnnotationClusterToken: token, v1alpha2.AnnotationMemberID: "a1",
-			},
-		}}
+			}}
 	}
 	pvcs := []corev1.PersistentVolumeClaim{
 		aside("a", "second", "2026-01-02T00:00:00Z"), aside("b", "second", "2026-01-02T00:00:05Z"), aside("c", "first", "2026-01-01T00:00:00Z"),

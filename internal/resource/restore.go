@@ -158,10 +158,10 @@ func RestoreDependencies(m *v1alpha2.EtcdMember) (all []Object) {
 	}
 	from := m.Spec.Restore.Source
 	if from.PVC != nil {
-		all = append(all, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: from.PVC.ClaimName}})
+		all = append(all, &corev1.PersistentVolumeClaim{Namespace: m.Namespace, Name: from.PVC.ClaimName})
 	}
 	for _, name := range task.SecretsOf(from) {
-		all = append(all, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: name}})
+		all = append(all, &corev1.Secret{Namespace: m.Namespace, Name: name})
 	}
 	return all
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -45,9 +44,8 @@ func TestNewestVolumesOfADeletedCluster(t *testing.T) {
 		var pvcs []*corev1.PersistentVolumeClaim
 		for i, name := range strings.Fields(all) {
 			parts := strings.Split(name, "-")
-			pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-				Name: name, Annotations: map[string]string{v1alpha2.AnnotationMemberID: "1", v1alpha2.AnnotationClusterToken: parts[1]},
-			}}
+			pvc := &corev1.PersistentVolumeClaim{
+				Name: name, Annotations: map[string]string{v1alpha2.AnnotationMemberID: "1", v1alpha2.AnnotationClusterToken: parts[1]}}
 			if parts[0] == "Spare" {
 				pvc.Annotations = nil
 			} else if parts[0] != "" {

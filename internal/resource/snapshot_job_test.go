@@ -6,7 +6,6 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -17,7 +16,7 @@ import (
 // storedInS3 returns an EtcdSnapshot whose destination is a bucket.
 func storedInS3() *v1alpha2.EtcdSnapshot {
 	return &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "nightly", UID: "snapshot-uid"},
+		Namespace: "prod", Name: "nightly", UID: "snapshot-uid",
 		Spec: v1alpha2.EtcdSnapshotSpec{
 			ClusterRef: corev1.LocalObjectReference{Name: "db"}, Compression: v1alpha2.CompressionZstd,
 			Destination: v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{

@@ -88,7 +88,7 @@ func addEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	agent := &pod.Containers[0]
 	if in.Source.Trust != "" {
 		sources := []corev1.VolumeProjection{{ConfigMap: &corev1.ConfigMapProjection{
-			LocalObjectReference: corev1.LocalObjectReference{Name: in.Source.Trust}, Items: keyItems(trustFile),
+			Name: in.Source.Trust, Items: keyItems(trustFile),
 		}}}
 		if in.Source.Client != "" {
 			keys := []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey}
@@ -97,8 +97,8 @@ func addEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 				keys = append(keys, trustFile)
 			}
 			sources = append(sources, corev1.VolumeProjection{Secret: &corev1.SecretProjection{
-				LocalObjectReference: corev1.LocalObjectReference{Name: in.Source.Client},
-				Items:                keyItems(keys...),
+				Name:  in.Source.Client,
+				Items: keyItems(keys...),
 			}})
 		}
 		mountFiles(pod, volumeEtcdTLS, task.EtcdTLSRoot, sources)
@@ -110,15 +110,16 @@ func addEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 }
 
 func mountFiles(pod *corev1.PodSpec, name, dir string, sources []corev1.VolumeProjection) {
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
+	pod.Volumes = append(pod.Volumes, corev1.Volume{
+		Name:      name,
 		Projected: &corev1.ProjectedVolumeSource{Sources: sources, DefaultMode: new(int32(0o440))},
-	}})
+	})
 	agent := &pod.Containers[0]
 	agent.VolumeMounts = append(agent.VolumeMounts, corev1.VolumeMount{Name: name, MountPath: dir, ReadOnly: true})
 }
 
 func secretKeyEnv(env, secret, key string, optional bool) corev1.EnvVar {
-	ref := &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: secret}, Key: key}
+	ref := &corev1.SecretKeySelector{Name: secret, Key: key}
 	if optional {
 		ref.Optional = new(true)
 	}
@@ -126,5 +127,5 @@ func secretKeyEnv(env, secret, key string, optional bool) corev1.EnvVar {
 }
 
 func emptyDir(name string) corev1.Volume {
-	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}
+	return corev1.Volume{Name: name, EmptyDir: &corev1.EmptyDirVolumeSource{}}
 }

@@ -19,9 +19,10 @@ func addStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation, readOnly 
 	agent := &pod.Containers[0]
 	switch ref := task.CredentialsOf(at); {
 	case at.PVC != nil:
-		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: volumeStore, VolumeSource: corev1.VolumeSource{
+		pod.Volumes = append(pod.Volumes, corev1.Volume{
+			Name:                  volumeStore,
 			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: at.PVC.ClaimName},
-		}})
+		})
 		agent.VolumeMounts = append(agent.VolumeMounts, corev1.VolumeMount{Name: volumeStore, MountPath: task.VolumeRoot, ReadOnly: readOnly})
 	case at.S3 != nil && ref != nil:
 		agent.Env = append(agent.Env, secretKeyEnv(S3AccessKey, ref.Name, S3AccessKey, false),

@@ -249,12 +249,12 @@ func recoveryVolume() corev1.Volume {
 	file := func(name, field string) corev1.DownwardAPIVolumeFile {
 		return corev1.DownwardAPIVolumeFile{Path: name, FieldRef: &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: field}}
 	}
-	return corev1.Volume{Name: volumeRecovery, VolumeSource: corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
+	return corev1.Volume{Name: volumeRecovery, DownwardAPI: &corev1.DownwardAPIVolumeSource{
 		Items: []corev1.DownwardAPIVolumeFile{
 			file(releaseFile, "metadata.labels['"+v1alpha2.LabelMember+"']"),
 			file(path.Base(task.SenderPath), "metadata.annotations['"+v1alpha2.AnnotationSender+"']"),
 		},
-	}}}
+	}}
 }
 
 // ignoreMembers exempts the old members from the successor's anti-affinity. With one member on each node, it would be unschedulable.

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
@@ -210,12 +209,12 @@ func Mounts(m *v1alpha2.EtcdMember) []Object {
 	}
 	for _, ref := range []*corev1.LocalObjectReference{tls.ClientServerSecretRef, tls.PeerSecretRef} {
 		if ref != nil {
-			all = append(all, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: ref.Name}})
+			all = append(all, &corev1.Secret{Namespace: m.Namespace, Name: ref.Name})
 		}
 	}
 	for _, ref := range []*corev1.LocalObjectReference{tls.ClientTrustRef, tls.PeerTrustRef} {
 		if ref != nil {
-			all = append(all, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: ref.Name}})
+			all = append(all, &corev1.ConfigMap{Namespace: m.Namespace, Name: ref.Name})
 		}
 	}
 	return all
@@ -268,9 +267,10 @@ func tlsVolumes(tls *v1alpha2.EtcdMemberTLS) (volumes []corev1.Volume, mounts []
 				LocalObjectReference: *trust, Items: keyItems(trustFile),
 			}})
 		}
-		volumes = append(volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
+		volumes = append(volumes, corev1.Volume{
+			Name:      name,
 			Projected: &corev1.ProjectedVolumeSource{Sources: sources, DefaultMode: new(int32(0o440))},
-		}})
+		})
 		mounts = append(mounts, corev1.VolumeMount{Name: name, MountPath: dir, ReadOnly: true})
 	}
 	add(volumeClients, clientTLSDir, tls.ClientServerSecretRef, tls.ClientTrustRef)

@@ -89,9 +89,10 @@ func mountTokenKey(tokens *v1alpha2.MemberSignedTokens, pod *corev1.Pod) {
 	if tokens == nil {
 		return
 	}
-	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: volumeTokenKey, VolumeSource: corev1.VolumeSource{
+	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{
+		Name:   volumeTokenKey,
 		Secret: &corev1.SecretVolumeSource{SecretName: tokens.KeySecretName, Items: keyItems(signingKeyFile), DefaultMode: new(int32(0o440))},
-	}})
+	})
 	etcd := &pod.Spec.Containers[0]
 	etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: volumeTokenKey, MountPath: signingKeyDir, ReadOnly: true})
 }
@@ -100,7 +101,7 @@ func tokenMounts(m *v1alpha2.EtcdMember) []Object {
 	if m.Spec.SignedTokens == nil {
 		return nil
 	}
-	return []Object{&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: m.Spec.SignedTokens.KeySecretName}}}
+	return []Object{&corev1.Secret{Namespace: m.Namespace, Name: m.Spec.SignedTokens.KeySecretName}}
 }
 
 // TokenKeyOf returns the name of the Secret with the key that a Pod mounts. It is empty if there is none, or no Pod.

@@ -15,12 +15,10 @@ func UpgradeSnapshot(c *v1alpha2.EtcdCluster, spec v1alpha2.EtcdSnapshotSpec, at
 	spec.ClusterRef = corev1.LocalObjectReference{Name: c.Name}
 	spec.DeletionPolicy = v1alpha2.SnapshotRetain
 	return &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: c.Namespace,
-			Name:      c.Name + "-before-" + c.Spec.Version + "-" + strconv.FormatInt(at.Unix(), 36),
-			Labels:    map[string]string{v1alpha2.LabelCluster: c.Name, v1alpha2.LabelBeforeVersion: c.Spec.Version},
-		},
-		Spec: spec,
+		Namespace: c.Namespace,
+		Name:      c.Name + "-before-" + c.Spec.Version + "-" + strconv.FormatInt(at.Unix(), 36),
+		Labels:    map[string]string{v1alpha2.LabelCluster: c.Name, v1alpha2.LabelBeforeVersion: c.Spec.Version},
+		Spec:      spec,
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -164,7 +163,7 @@ func (l *life) deleteAll(kind client.Object) {
 }
 
 func (l *life) saveByHand() {
-	s := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: fmt.Sprint("by-hand-", l.nextNumber())}}
+	s := &v1alpha2.EtcdSnapshot{Namespace: namespace, Name: fmt.Sprint("by-hand-", l.nextNumber())}
 	s.Spec.ClusterRef.Name, s.Spec.Destination = demo.Name, l.destination()
 	l.must(l.kube.Create(l.ctx, s))
 }

@@ -140,7 +140,7 @@ func (w *world) setStatus(o client.Object) {
 
 func (w *world) newSecret(data map[string][]byte) *corev1.LocalObjectReference {
 	name := fmt.Sprint("secret-", w.nextNumber())
-	w.must(w.kube.Create(w.ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Data: data}))
+	w.must(w.kube.Create(w.ctx, &corev1.Secret{Namespace: namespace, Name: name, Data: data}))
 	return &corev1.LocalObjectReference{Name: name}
 }
 
@@ -175,10 +175,10 @@ func (w *world) cluster() *v1alpha2.EtcdCluster {
 }
 
 func (w *world) createCluster(version string, from *archive.Point) {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: demo.Name}}
+	c := &v1alpha2.EtcdCluster{Namespace: namespace, Name: demo.Name}
 	c.Spec.Version = version
 	w.must(w.kube.Create(w.ctx, c))
-	m := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: string(c.UID)}}
+	m := &v1alpha2.EtcdMember{Namespace: namespace, Name: string(c.UID)}
 	m.Labels = map[string]string{v1alpha2.LabelCluster: c.Name, v1alpha2.LabelClusterUID: string(c.UID)}
 	m.Spec.ClusterName, m.Spec.PeerURL, m.Status.IsVoter = c.Name, resource.PeerURL(m.Name, c.Name, namespace, false), true
 	w.must(w.kube.Create(w.ctx, m))

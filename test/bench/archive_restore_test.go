@@ -13,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -71,7 +70,7 @@ func newPointBench(t *testing.T, megabytes, events int) *pointBench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &pointBench{snapshotBench: snapshotBench{benchCluster: &benchCluster{t: t, Bed: b, cluster: &v1alpha2.EtcdCluster{}}}}
+	s := &pointBench{benchCluster: &benchCluster{t: t, Bed: b, cluster: &v1alpha2.EtcdCluster{}}}
 	s.cluster.Namespace = b.Namespace(t)
 	s.prepareStore()
 	s.generate(megabytes, events)
@@ -106,7 +105,7 @@ func (s *pointBench) createFromArchive(name string, standby bool) {
 	s.primary.Now = time.Now()
 	s.primary.Flush() // shows that the primary is alive
 	s.cluster = &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.cluster.Namespace, Name: name},
+		Namespace: s.cluster.Namespace, Name: name,
 		Spec: v1alpha2.EtcdClusterSpec{
 			Replicas: new(int32(1)), Version: etcdVersion, Storage: v1alpha2.StorageSpec{Size: resource.MustParse("16Gi")},
 			Options: &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(6 << 30))}, Standby: standby, Resources: s.resources,

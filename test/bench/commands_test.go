@@ -17,7 +17,6 @@ import (
 	"time"
 
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
@@ -69,8 +68,8 @@ func newCommandBench(t *testing.T, keys int) *commandBench {
 	namespace, version := b.Namespace(t), cmp.Or(os.Getenv("BENCH_VERSION"), nextVersion)
 	create := func(name string, replicas int32) *benchCluster {
 		p := &benchCluster{t: t, Bed: b, cluster: &v1alpha2.EtcdCluster{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
-			Spec:       v1alpha2.EtcdClusterSpec{Version: version, Replicas: &replicas},
+			Namespace: namespace, Name: name,
+			Spec: v1alpha2.EtcdClusterSpec{Version: version, Replicas: &replicas},
 		}}
 		p.cluster.Spec.Storage.Size = apiresource.MustParse("8Gi")
 		p.must(p.Create(t.Context(), p.cluster))

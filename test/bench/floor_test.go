@@ -72,7 +72,7 @@ var labels = map[string]string{"app": "bench"}
 
 func headless(namespace string) *corev1.Service {
 	return &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "bench"},
+		Namespace: namespace, Name: "bench",
 		Spec: corev1.ServiceSpec{
 			ClusterIP: corev1.ClusterIPNone, PublishNotReadyAddresses: true, Selector: labels,
 			Ports: []corev1.ServicePort{{Name: "client", Port: 2379}, {Name: "peer", Port: 2380}},
@@ -83,13 +83,13 @@ func headless(namespace string) *corev1.Service {
 // statefulSet returns a StatefulSet as a user would write it, with the probes and security settings of the operator's members.
 func statefulSet(namespace string) *appsv1.StatefulSet {
 	return &appsv1.StatefulSet{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "bench"},
+		Namespace: namespace, Name: "bench",
 		Spec: appsv1.StatefulSetSpec{
 			Replicas: new(int32(3)), ServiceName: "bench", PodManagementPolicy: appsv1.ParallelPodManagement,
 			Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: podSpec(namespace)},
 			VolumeClaimTemplates: []corev1.PersistentVolumeClaim{{
-				ObjectMeta: metav1.ObjectMeta{Name: "data"},
+				Name: "data",
 				Spec: corev1.PersistentVolumeClaimSpec{
 					AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 					Resources: corev1.VolumeResourceRequirements{
@@ -156,7 +156,7 @@ func podSpec(namespace string) corev1.PodSpec {
 
 func probe(path string, period, timeout, failures int32) *corev1.Probe {
 	return &corev1.Probe{
-		ProbeHandler:  corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Path: path, Port: intstr.FromString("metrics")}},
+		HTTPGet:       &corev1.HTTPGetAction{Path: path, Port: intstr.FromString("metrics")},
 		PeriodSeconds: period, TimeoutSeconds: timeout, FailureThreshold: failures,
 	}
 }

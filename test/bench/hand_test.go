@@ -15,7 +15,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
@@ -167,7 +166,7 @@ const scratchDir, dataDir = "/scratch", "/var/lib/etcd"
 func (s *snapshotBench) newContainer(name, image string, command ...string) corev1.Container {
 	return corev1.Container{
 		Name: name, Image: image, Command: command, SecurityContext: s.pod(s.leader()).Spec.Containers[0].SecurityContext,
-		EnvFrom:      []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "s3"}}}},
+		EnvFrom:      []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{Name: "s3"}}},
 		VolumeMounts: []corev1.VolumeMount{{Name: "scratch", MountPath: scratchDir}, {Name: "data", MountPath: dataDir}},
 		Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{
 			corev1.ResourceCPU: resource.MustParse("100m"), corev1.ResourceMemory: resource.MustParse("64Mi"),
@@ -177,14 +176,13 @@ func (s *snapshotBench) newContainer(name, image string, command ...string) core
 
 func (s *snapshotBench) newPod(name, claim string, first []corev1.Container, then corev1.Container) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.cluster.Namespace, Name: name},
+		Namespace: s.cluster.Namespace, Name: name,
 		Spec: corev1.PodSpec{
 			SecurityContext: s.pod(s.leader()).Spec.SecurityContext, InitContainers: first, Containers: []corev1.Container{then},
 			Volumes: []corev1.Volume{
-				{Name: "scratch", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
-				{Name: "data", VolumeSource: corev1.VolumeSource{
-					PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim},
-				}},
+				{Name: "scratch", EmptyDir: &corev1.EmptyDirVolumeSource{}},
+				{Name: "data",
+					PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim}},
 			},
 		},
 	}

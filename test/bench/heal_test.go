@@ -123,7 +123,7 @@ func newEmptyCluster(t *testing.T, b *bed.Bed, medium v1alpha2.StorageMedium, me
 	t.Helper()
 	size := resource.NewQuantity(int64(256+8*megabytes)<<20, resource.BinarySI)
 	p := &benchCluster{t: t, Bed: b, cluster: &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"},
+		Namespace: b.Namespace(t), Name: "bench",
 		Spec: v1alpha2.EtcdClusterSpec{
 			Version: etcdVersion,
 			Storage: v1alpha2.StorageSpec{Size: *size, Medium: medium, ReplacedVolumeTTLSeconds: new(int64(0))},
@@ -194,7 +194,7 @@ func damageVolume(change func(volume string) error) func(*benchCluster, string) 
 }
 
 func (p *benchCluster) deletePVC(victim string) error {
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: p.cluster.Namespace, Name: "data-" + victim}}
+	claim := &corev1.PersistentVolumeClaim{Namespace: p.cluster.Namespace, Name: "data-" + victim}
 	if err := p.DeleteByHand(p.t.Context(), claim); err != nil {
 		return err
 	}
@@ -210,7 +210,7 @@ func (p *benchCluster) kill(victim string) error {
 }
 
 func (p *benchCluster) requestReplacement(victim string) error {
-	m := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: p.cluster.Namespace, Name: victim}}
+	m := &v1alpha2.EtcdMember{Namespace: p.cluster.Namespace, Name: victim}
 	ask := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"bench"}}}`, v1alpha2.AnnotationReplace)
 	return p.Patch(p.t.Context(), m, client.RawPatch("application/merge-patch+json", ask))
 }

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -40,7 +39,7 @@ func TestJoin(t *testing.T) {
 		t.Fatal(err)
 	}
 	ns := b.Namespace(t)
-	p := &benchCluster{t: t, Bed: b, cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "main"}}}
+	p := &benchCluster{t: t, Bed: b, cluster: &v1alpha2.EtcdCluster{Namespace: ns, Name: "main"}}
 	set, clients := statefulSet(ns), headless(ns)
 	clients.Name, clients.Spec.ClusterIP, clients.Spec.PublishNotReadyAddresses = "clients", "", false
 	p.must(errors.Join(p.Create(t.Context(), headless(ns)), p.Create(t.Context(), clients), p.Create(t.Context(), set)))

@@ -16,7 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -70,7 +69,7 @@ func TestLargestDatabase(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"}}
+	c := &v1alpha2.EtcdCluster{Namespace: b.Namespace(t), Name: "bench"}
 	c.Spec.Version, c.Spec.Replicas = etcdVersion, new(int32(1))
 	c.Spec.Storage = v1alpha2.StorageSpec{Size: mebibytes(4 * megabytes)}
 	c.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(9 << 30))} // a restore wants a tenth of it free
@@ -99,7 +98,7 @@ type largeCluster struct {
 
 func newLargeCluster(t *testing.T, b *bed.Bed, megabytes int) *largeCluster {
 	t.Helper()
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"}}
+	c := &v1alpha2.EtcdCluster{Namespace: b.Namespace(t), Name: "bench"}
 	c.Spec.Version, c.Spec.Storage = etcdVersion, v1alpha2.StorageSpec{Size: mebibytes(4 * megabytes), ReplacedVolumeTTLSeconds: new(int64(0))}
 	c.Spec.Options = &v1alpha2.EtcdOptions{
 		QuotaBackendBytes:      new(min(2*int64(megabytes)<<20, 8<<30)),
@@ -185,8 +184,8 @@ func (p *benchCluster) watchMemory() (stop func() (operator, agent int64)) {
 func (p *benchCluster) runPlugin(args ...string) {
 	var out strings.Builder
 	cmd := plugin.Command(cli.NewSession(cli.Environment{
-		IOStreams: genericiooptions.IOStreams{In: strings.NewReader(""), Out: &out, ErrOut: &out},
-		Clock:     clock.RealClock{}, Getenv: func(string) string { return "" },
+		In: strings.NewReader(""), Out: &out, ErrOut: &out,
+		Clock: clock.RealClock{}, Getenv: func(string) string { return "" },
 	}))
 	cmd.SetArgs(append(args, "--kubeconfig="+p.Kubeconfig(), "--namespace="+p.cluster.Namespace))
 	err := cmd.ExecuteContext(p.t.Context())

@@ -22,8 +22,8 @@ const etcdVersion = "3.6.16"
 // measureOperator runs each operation once on an EtcdCluster, and adds the times to all.
 func measureOperator(t *testing.T, b *bed.Bed, all timings) {
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: b.Namespace(t), Name: "bench"},
-		Spec:       v1alpha2.EtcdClusterSpec{Version: etcdVersion, Storage: v1alpha2.StorageSpec{Size: resource.MustParse("64Mi")}},
+		Namespace: b.Namespace(t), Name: "bench",
+		Spec: v1alpha2.EtcdClusterSpec{Version: etcdVersion, Storage: v1alpha2.StorageSpec{Size: resource.MustParse("64Mi")}},
 	}
 	ctx, key := t.Context(), client.ObjectKeyFromObject(c)
 	ready := func(n int32) func() bool {

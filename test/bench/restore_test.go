@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -18,7 +17,7 @@ import (
 func (s *snapshotBench) restoreWithOperator() outcome {
 	s.t.Helper()
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.cluster.Namespace, Name: fmt.Sprintf("restored-%d", s.n)},
+		Namespace: s.cluster.Namespace, Name: fmt.Sprintf("restored-%d", s.n),
 		Spec: v1alpha2.EtcdClusterSpec{
 			Replicas: new(int32(1)), Version: etcdVersion, Storage: s.cluster.Spec.Storage, Options: s.cluster.Spec.Options,
 			Bootstrap: &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{SnapshotRef: &corev1.LocalObjectReference{Name: s.last.Name}}},

@@ -18,7 +18,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -127,7 +126,7 @@ func (s *snapshotBench) storeArgs(more ...string) []string {
 
 func (s *snapshotBench) newPVC(name string, size resource.Quantity) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.cluster.Namespace, Name: name},
+		Namespace: s.cluster.Namespace, Name: name,
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: size}},
@@ -140,8 +139,8 @@ func (s *snapshotBench) takeSnapshot(to v1alpha2.SnapshotLocation) outcome {
 	s.t.Helper()
 	s.n++
 	o := &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.cluster.Namespace, Name: fmt.Sprintf("bench-%d-%d", s.n, time.Now().Unix())},
-		Spec:       v1alpha2.EtcdSnapshotSpec{ClusterRef: corev1.LocalObjectReference{Name: s.cluster.Name}, Destination: to},
+		Namespace: s.cluster.Namespace, Name: fmt.Sprintf("bench-%d-%d", s.n, time.Now().Unix()),
+		Spec: v1alpha2.EtcdSnapshotSpec{ClusterRef: corev1.LocalObjectReference{Name: s.cluster.Name}, Destination: to},
 	}
 	w := s.startWriter()
 	created := time.Now()

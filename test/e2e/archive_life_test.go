@@ -28,7 +28,7 @@ func TestOneManifestServesTheFirstDayAndADisaster(t *testing.T) {
 	d.awaitReady(1)
 	restore := v1alpha2.RestoreSpec{Source: &at, Until: &v1alpha2.ArchiveTarget{}, OrEmpty: true}
 	d.change(func(c *v1alpha2.EtcdCluster) { c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &restore} })
-	manifest := v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: d.namespace, Name: d.name}, Spec: d.awaitReady(1).Spec}
+	manifest := v1alpha2.EtcdCluster{Namespace: d.namespace, Name: d.name, Spec: d.awaitReady(1).Spec}
 	applyAgain := func() *v1alpha2.EtcdCluster {
 		d.replaceNamespace()
 		d.writeStoreSecret(d.bucket, nil)
@@ -60,7 +60,7 @@ func (d *bucketCluster) newKey() map[string]string {
 // newEncryptedArchive returns a cluster of one member whose archive can be restored, and the Secret with its key.
 func newEncryptedArchive(t *testing.T) (*bucketCluster, *corev1.Secret) {
 	d := newBucketCluster(t, replicas(1))
-	keys := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: d.namespace, Name: "keys"}, StringData: d.newKey()}
+	keys := &corev1.Secret{Namespace: d.namespace, Name: "keys", StringData: d.newKey()}
 	d.Expect(testbed.Create(d.ctx, keys)).To(gomega.Succeed())
 	at := d.bucket.Location("main", true)
 	at.EncryptionSecretRef = &corev1.LocalObjectReference{Name: keys.Name}
@@ -77,7 +77,7 @@ func TestBackupsOutliveTheirSecrets(t *testing.T) {
 
 	t.Log("the credentials get a new name")
 	before := metav1.ObjectMeta{Namespace: d.namespace, Name: d.getSchedule().Spec.Destination.S3.CredentialsSecretRef.Name}
-	renamed := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: d.namespace, Name: "renamed"}, Data: d.dataOfSecret(before.Name)}
+	renamed := &corev1.Secret{Namespace: d.namespace, Name: "renamed", Data: d.dataOfSecret(before.Name)}
 	d.Expect(testbed.Create(d.ctx, renamed)).To(gomega.Succeed())
 	d.changeSchedule(`{"spec":{"destination":{"s3":{"credentialsSecretRef":{"name":"renamed"},"caSecretRef":{"name":"renamed"}}}}}`)
 	d.await("the older snapshot follows", func() {

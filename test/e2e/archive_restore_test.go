@@ -14,7 +14,6 @@ import (
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
@@ -95,7 +94,7 @@ func (c *cluster) replaceNamespace() {
 	c.t.Helper()
 	old, key := &corev1.Namespace{}, client.ObjectKey{Name: c.namespace}
 	c.Expect(testbed.Get(c.ctx, key, old)).To(gomega.Succeed())
-	empty := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: old.Name, Labels: old.Labels, Annotations: old.Annotations}}
+	empty := &corev1.Namespace{Name: old.Name, Labels: old.Labels, Annotations: old.Annotations}
 	c.Expect(testbed.DeleteNamespace(c.ctx, old)).To(gomega.Succeed())
 	c.await("the namespace is gone", func() {
 		c.Expect(apierrors.IsNotFound(testbed.Get(c.ctx, key, &corev1.Namespace{}))).To(gomega.BeTrue())
@@ -115,7 +114,7 @@ func TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive(t *testing.T) 
 	giveAccess := func() {
 		c.writeStoreSecret(d.bucket, nil)
 		c.Expect(testbed.Create(c.ctx, &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "keys"}, StringData: map[string]string{task.KeysFile: key.String()},
+			Namespace: c.namespace, Name: "keys", StringData: map[string]string{task.KeysFile: key.String()},
 		})).To(gomega.Succeed())
 	}
 	giveAccess()

@@ -13,7 +13,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -92,11 +91,9 @@ func (d *bucketCluster) proveArchive() {
 	d.t.Helper()
 	schedule := d.getSchedule()
 	d.Expect(testbed.Create(d.ctx, &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: d.namespace, Name: "second", Labels: map[string]string{v1alpha2.LabelSchedule: schedule.Name},
-			Annotations: map[string]string{v1alpha2.AnnotationArchiveBase: "true"},
-		},
-		Spec: v1alpha2.EtcdSnapshotSpec{ClusterRef: schedule.Spec.ClusterRef, Destination: schedule.Spec.Destination},
+		Namespace: d.namespace, Name: "second", Labels: map[string]string{v1alpha2.LabelSchedule: schedule.Name},
+		Annotations: map[string]string{v1alpha2.AnnotationArchiveBase: "true"},
+		Spec:        v1alpha2.EtcdSnapshotSpec{ClusterRef: schedule.Spec.ClusterRef, Destination: schedule.Spec.Destination},
 	})).To(gomega.Succeed())
 	d.awaitComplete("second")
 	d.awaitArchiveReason("Following", 0)

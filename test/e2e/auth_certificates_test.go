@@ -17,7 +17,6 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -28,7 +27,7 @@ import (
 
 func (c *cluster) createSecretWithKey(name, key string, value []byte) {
 	c.t.Helper()
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: name}, Data: map[string][]byte{key: value}}
+	secret := &corev1.Secret{Namespace: c.namespace, Name: name, Data: map[string][]byte{key: value}}
 	c.Expect(testbed.Create(c.ctx, secret)).To(gomega.Succeed())
 }
 

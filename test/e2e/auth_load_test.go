@@ -11,7 +11,6 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -35,7 +34,7 @@ func TestAuthenticationIsEnabledAndDisabledUnderLoad(t *testing.T) {
 	}
 	c.awaitAuth("True")
 	c.Expect(testbed.Delete(c.ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: resource.OperatorRootName(c.name)},
+		Namespace: c.namespace, Name: resource.OperatorRootName(c.name),
 	})).To(gomega.Succeed())
 	c.await("the operator's Secret is recreated", func() {
 		var secret corev1.Secret

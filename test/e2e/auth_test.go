@@ -18,7 +18,6 @@ import (
 	"google.golang.org/grpc/status"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -66,7 +65,7 @@ func newClusterWithAuth(t *testing.T, options ...option) *cluster {
 // writePassword creates or updates the Secret of a user's password.
 func (c *cluster) writePassword(user, password string) {
 	c.t.Helper()
-	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: user}, Type: corev1.SecretTypeBasicAuth}
+	s := &corev1.Secret{Namespace: c.namespace, Name: user, Type: corev1.SecretTypeBasicAuth}
 	s.Data = map[string][]byte{"username": []byte(user), "password": []byte(password)}
 	if err := testbed.Update(c.ctx, s); err != nil {
 		c.Expect(testbed.Create(c.ctx, s)).To(gomega.Succeed())
@@ -99,8 +98,7 @@ func (c *cluster) doAs(who account, do func(context.Context, *clientv3.Client) e
 
 // gotNoAnswer reports whether err means that etcd did not process the request, in contrast to rejecting it.
 func gotNoAnswer(err error) bool {
-	var answer rpctypes.EtcdError
-	if errors.As(err, &answer) {
+	if answer, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		return answer.Code() == codes.Unavailable
 	}
 	return errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.Unavailable
@@ -192,7 +190,7 @@ func TestUsersAndRolesFollowTheSpec(t *testing.T) {
 	c.writePassword("root", "root-third") // any change of a Secret makes the operator check all users and roles
 	c.await("app has its role again", func() { c.Expect(c.doAs(app, putKey("/app/a"))).To(gomega.Succeed()) })
 
-	c.Expect(testbed.Delete(c.ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "root"}})).To(gomega.Succeed())
+	c.Expect(testbed.Delete(c.ctx, &corev1.Secret{Namespace: c.namespace, Name: "root"})).To(gomega.Succeed())
 	c.awaitAuth("False " + v1alpha2.ReasonCredentialsMissing)
 	c.Expect(condition(c.get(), v1alpha2.ConditionAvailable)).To(gomega.HavePrefix("True"))
 	c.expectHidden("root-first", "root-second", "root-third", "app-first", "app-second")

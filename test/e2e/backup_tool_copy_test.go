@@ -10,7 +10,6 @@ import (
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -23,9 +22,8 @@ func TestNothingInACopiedNamespaceLeadsToTheOriginal(t *testing.T) {
 	d := newBucketCluster(t, replicas(1), autoTLS, func(o *v1alpha2.EtcdCluster) {
 		o.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true, SignedTokens: &v1alpha2.SignedTokens{}}
 	})
-	d.Expect(testbed.Create(d.ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
-		Namespace: d.namespace, Name: "app", Labels: map[string]string{v1alpha2.LabelClientCertificateOf: d.name},
-	}})).To(gomega.Succeed())
+	d.Expect(testbed.Create(d.ctx, &corev1.Secret{
+		Namespace: d.namespace, Name: "app", Labels: map[string]string{v1alpha2.LabelClientCertificateOf: d.name}})).To(gomega.Succeed())
 	d.awaitCondition(v1alpha2.ConditionAvailable, "True QuorumHealthy")
 	d.archiveTo(d.bucket.Location("main", false))
 	d.awaitTimeline()

@@ -26,7 +26,7 @@ func TestClusterFromABackupToolWaitsForADecision(t *testing.T) {
 	store := c.newBucket()
 	c.writeStoreSecret(store, nil)
 	c.Expect(testbed.Create(c.ctx, &corev1.LimitRange{ // less than the Job requests
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "small"},
+		Namespace: c.namespace, Name: "small",
 		Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{
 			Type: corev1.LimitTypeContainer, Default: corev1.ResourceList{corev1.ResourceEphemeralStorage: resource.MustParse("100Mi")},
 		}}},

@@ -233,7 +233,7 @@ func removeCertManager(t *testing.T) {
 func (c *cluster) reissue(secret string) *x509.Certificate {
 	c.t.Helper()
 	before := c.readCertificate(secret)
-	old := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: secret}}
+	old := &corev1.Secret{Namespace: c.namespace, Name: secret}
 	c.Expect(testbed.Delete(c.ctx, old)).To(gomega.Succeed())
 	return before
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -80,8 +79,8 @@ func (c *cluster) tryPlugin(args ...string) (string, error) {
 	c.t.Helper()
 	var out bytes.Buffer
 	cmd := plugin.Command(cli.NewSession(cli.Environment{
-		IOStreams: genericiooptions.IOStreams{In: strings.NewReader(""), Out: &out, ErrOut: &out},
-		Clock:     clock.RealClock{}, Getenv: func(string) string { return "" },
+		In: strings.NewReader(""), Out: &out, ErrOut: &out,
+		Clock: clock.RealClock{}, Getenv: func(string) string { return "" },
 	}))
 	cmd.SetArgs(append(args, "--kubeconfig="+testbed.Kubeconfig(), "--namespace="+c.namespace))
 	err := cmd.ExecuteContext(c.ctx)

@@ -128,7 +128,7 @@ func (p *printedPod) issueShortCertificate() (files map[string][]byte, expiry ti
 		o.Spec.TLS.Client.Auto.CertificateDuration = &metav1.Duration{Duration: lifetime}
 	})
 	p.awaitReady(3)
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: p.namespace, Name: p.secretName}}
+	secret := &corev1.Secret{Namespace: p.namespace, Name: p.secretName}
 	p.Expect(testbed.Patch(p.ctx, secret, client.RawPatch("application/merge-patch+json", []byte(`{"data":null}`)))).To(gomega.Succeed())
 	files = p.issuedSecret(p.secretName)
 	p.change(func(o *v1alpha2.EtcdCluster) { o.Spec.TLS.Client.Auto.CertificateDuration = nil })

@@ -10,7 +10,6 @@ import (
 	"github.com/onsi/gomega"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -36,7 +35,7 @@ func (d *bucketCluster) newDestination(addOn string) (at v1alpha2.SnapshotLocati
 	default:
 		return d.bucket.Location("main", false)
 	}
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: d.namespace, Name: addOn}, StringData: login}
+	secret := &corev1.Secret{Namespace: d.namespace, Name: addOn, StringData: login}
 	d.Expect(testbed.Create(d.ctx, secret)).To(gomega.Succeed())
 	return at
 }

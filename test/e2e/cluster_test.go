@@ -22,7 +22,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -73,7 +72,7 @@ func newClusterIn(t *testing.T, namespace, name string, options ...option) *clus
 func (c *cluster) create(options ...option) {
 	c.t.Helper()
 	o := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: c.name},
+		Namespace: c.namespace, Name: c.name,
 		Spec: v1alpha2.EtcdClusterSpec{
 			Version: etcdVersion,
 			// etcd's quota depends on this size, but the default StorageClass does not enforce it.
@@ -311,8 +310,7 @@ func (c *cluster) verify(l *traffic.Load) {
 // member did not answer; inside await they lead to a retry.
 func (c *cluster) failOnVerdict(err error, what string) {
 	c.t.Helper()
-	var verdict traffic.Verdict
-	if errors.As(err, &verdict) {
+	if verdict, ok := errors.AsType[traffic.Verdict](err); ok {
 		c.t.Fatalf("%s: %v", what, verdict)
 	}
 	c.Expect(err).NotTo(gomega.HaveOccurred(), what)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/onsi/gomega"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -57,7 +56,7 @@ func TestPolicyDefragmentsALargeDatabaseUnderLoad(t *testing.T) {
 	c.fragmentDatabase()
 	w := c.withServiceClients()
 	before := w.identity()
-	policy := &v1alpha2.EtcdDefragPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "tidy"}}
+	policy := &v1alpha2.EtcdDefragPolicy{Namespace: w.namespace, Name: "tidy"}
 	policy.Spec.ClusterRef.Name, policy.Spec.Rule = w.name, &v1alpha2.DefragRule{FreeShareAbove: "45%"}
 	w.Expect(testbed.Create(w.ctx, policy)).To(gomega.Succeed())
 	w.await("all members are defragmented", func() {

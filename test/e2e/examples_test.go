@@ -180,7 +180,7 @@ func (c *cluster) replaceClientCA(follow func()) {
 func (c *cluster) deleteClientCA() (fingerprint string) {
 	c.t.Helper()
 	fingerprint = c.get().Status.TLS.Client.CAs[0].Fingerprint
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: c.name + "-ca"}}
+	secret := &corev1.Secret{Namespace: c.namespace, Name: c.name + "-ca"}
 	c.Expect(testbed.Delete(c.ctx, secret)).To(gomega.Succeed())
 	return fingerprint
 }

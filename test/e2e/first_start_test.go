@@ -15,7 +15,6 @@ import (
 
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
@@ -36,7 +35,7 @@ func TestNewClusterNeverTakesAnAnonymousWrite(t *testing.T) {
 			c.writePassword("app", "app-first")
 			if tc.key != "" {
 				c.Expect(testbed.Create(c.ctx, &corev1.Secret{
-					ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "root"}, Type: corev1.SecretTypeBasicAuth,
+					Namespace: c.namespace, Name: "root", Type: corev1.SecretTypeBasicAuth,
 					StringData: map[string]string{"username": "root", tc.key: "root-first"},
 				})).To(gomega.Succeed())
 			}

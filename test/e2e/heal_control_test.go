@@ -11,7 +11,6 @@ import (
 
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -87,7 +86,7 @@ func (w *busyCluster) startSecondOperator() {
 	w.t.Helper()
 	leader, _, err := testbed.Leader(w.ctx)
 	w.Expect(err).NotTo(gomega.HaveOccurred())
-	second := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: leader.Namespace, GenerateName: "second-operator-"}, Spec: leader.Spec}
+	second := &corev1.Pod{Namespace: leader.Namespace, GenerateName: "second-operator-", Spec: leader.Spec}
 	second.Spec.NodeName, second.Spec.Hostname = "", ""
 	second.Spec.Volumes = nil
 	for i := range second.Spec.Containers {

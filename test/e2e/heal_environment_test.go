@@ -16,7 +16,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
@@ -147,7 +146,7 @@ func (w *busyCluster) withoutPod(name string, do func()) {
 	})
 	w.awaitCondition(v1alpha2.ConditionReady, "False ReconcilingDisabled")
 	w.await("Pod "+name+" is gone", func() { // it may be in the middle of a restart
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: name}}
+		pod := &corev1.Pod{Namespace: w.namespace, Name: name}
 		w.Expect(testbed.Delete(w.ctx, pod)).To(gomega.MatchError(apierrors.IsNotFound, "NotFound"))
 	})
 	do()

@@ -15,7 +15,6 @@ import (
 	"github.com/onsi/gomega"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -59,7 +58,7 @@ func (w *busyCluster) signalEveryStart(name string, signal syscall.Signal) (stop
 		defer close(done)
 		seen := map[int]bool{}
 		for ctx.Err() == nil {
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: name}}
+			pod := &corev1.Pod{Namespace: w.namespace, Name: name}
 			if testbed.Get(ctx, client.ObjectKeyFromObject(pod), pod) != nil {
 				continue
 			}

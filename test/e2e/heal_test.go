@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -111,12 +112,7 @@ func (w *busyCluster) expectSurvivors(before identity, victims ...string) {
 }
 
 func contains(all []string, one string) bool {
-	for _, s := range all {
-		if s == one {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(all, one)
 }
 
 // expectKept verifies that a fault leads to no replacement. It runs harm, watches the cluster for 6 s, and calls the repair function that

@@ -12,7 +12,6 @@ import (
 
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd/impostor"
@@ -81,7 +80,7 @@ func startImpostor(t *testing.T, namespace string, kinds []string) (address stri
 	c.Expect(err).NotTo(gomega.HaveOccurred(), "%s", out)
 	c.Expect(testbed.Image(t, image, program+"=/impostor")).To(gomega.Succeed())
 	ownIP := &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: "status.podIP"}}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "impostor"}}
+	pod := &corev1.Pod{Namespace: namespace, Name: "impostor"}
 	pod.Spec.Containers = []corev1.Container{{
 		Name: "impostor", Image: image, Command: []string{"/impostor"}, Args: kinds, Env: []corev1.EnvVar{{Name: "POD_IP", ValueFrom: ownIP}},
 		SecurityContext: &corev1.SecurityContext{

@@ -17,7 +17,6 @@ import (
 	"github.com/onsi/gomega"
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -90,7 +89,7 @@ func (m *move) exemptFromPolicies() {
 	m.t.Helper()
 	match := func(resources string) {
 		for _, name := range []string{"etcd-operator-old-etcd", "etcd-operator-old-release"} {
-			binding := &admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: metav1.ObjectMeta{Name: name}}
+			binding := &admissionv1.ValidatingAdmissionPolicyBinding{Name: name}
 			patch := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"matchResources":`+resources+`}}`))
 			m.Expect(testbed.Patch(context.Background(), binding, patch)).To(gomega.Succeed())
 		}

@@ -195,12 +195,11 @@ func (e *earlierCluster) statefulSetPod() corev1.PodSpec {
 		},
 		Env: []corev1.EnvVar{field("POD_NAME", "metadata.name")},
 		EnvFrom: []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{
-			LocalObjectReference: corev1.LocalObjectReference{Name: e.name + "-cluster-state"},
+			Name: e.name + "-cluster-state",
 		}}},
 		Ports: []corev1.ContainerPort{{Name: "peer", ContainerPort: 2380}, {Name: "client", ContainerPort: 2379}},
-		ReadinessProbe: &corev1.Probe{PeriodSeconds: 5, ProbeHandler: corev1.ProbeHandler{
-			HTTPGet: &corev1.HTTPGetAction{Path: "/readyz", Port: intstr.FromInt32(2381)},
-		}},
+		ReadinessProbe: &corev1.Probe{PeriodSeconds: 5,
+			HTTPGet: &corev1.HTTPGetAction{Path: "/readyz", Port: intstr.FromInt32(2381)}},
 		VolumeMounts: []corev1.VolumeMount{{Name: "data", MountPath: "/var/run/etcd"}},
 	}}}
 	if e.trust != nil {
@@ -239,9 +238,10 @@ func mountCertificates(pod *corev1.PodSpec) {
 	etcd.Args = slices.DeleteFunc(etcd.Args, func(arg string) bool { return arg == "--peer-auto-tls" })
 	for name, flag := range map[string]string{serverSecret: "--", peerSecret: "--peer-"} {
 		directory := "/etc/etcd/pki/" + name
-		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
+		pod.Volumes = append(pod.Volumes, corev1.Volume{
+			Name:   name,
 			Secret: &corev1.SecretVolumeSource{SecretName: name},
-		}})
+		})
 		etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: name, MountPath: directory})
 		etcd.Args = append(etcd.Args, flag+"cert-file="+directory+"/tls.crt", flag+"key-file="+directory+"/tls.key",
 			flag+"trusted-ca-file="+directory+"/ca.crt", flag+"client-cert-auth")
@@ -333,7 +333,7 @@ func (e *earlierCluster) createOfficialObjects(owner *unstructured.Unstructured)
 
 func volumeTemplate(name string) corev1.PersistentVolumeClaim {
 	return corev1.PersistentVolumeClaim{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Name: name,
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}},

@@ -120,7 +120,7 @@ func denyByDefault(t *testing.T, namespace string) {
 		"default-deny": {PolicyTypes: both},
 		"clients":      {PolicyTypes: both, PodSelector: clients, Egress: []networkingv1.NetworkPolicyEgressRule{{}}},
 	} {
-		p := &networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Spec: spec}
+		p := &networkingv1.NetworkPolicy{Namespace: namespace, Name: name, Spec: spec}
 		gomega.NewWithT(t).Expect(testbed.Create(t.Context(), p)).To(gomega.Succeed())
 	}
 }
@@ -136,7 +136,7 @@ func (c *cluster) startClientPodsIn(namespace string, names ...string) {
 	like := c.pods()[0].Spec
 	for _, name := range names {
 		c.Expect(testbed.Create(c.ctx, &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{"app": name, "tier": "client"}},
+			Namespace: namespace, Name: name, Labels: map[string]string{"app": name, "tier": "client"},
 			Spec: corev1.PodSpec{SecurityContext: like.SecurityContext, Containers: []corev1.Container{{
 				Name: "client", Image: bed.EtcdImage(etcdVersion), Command: []string{"/usr/local/bin/etcd", "gateway", "start"},
 				SecurityContext: like.Containers[0].SecurityContext,

@@ -11,7 +11,6 @@ import (
 
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
@@ -72,7 +71,7 @@ func TestApplicationInAnotherNamespaceFollowsARenewalAndIsNotRoot(t *testing.T) 
 	}
 
 	first := s.issuedSecret("demo-client-shop")[corev1.TLSCertKey]
-	source := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: "demo-client-shop"}}
+	source := &corev1.Secret{Namespace: s.namespace, Name: "demo-client-shop"}
 	s.Expect(testbed.Patch(s.ctx, source, client.RawPatch("application/merge-patch+json", []byte(`{"data":null}`)))).To(gomega.Succeed())
 	renewed := s.issuedSecret(source.Name)[corev1.TLSCertKey]
 	s.Expect(renewed).NotTo(gomega.Equal(first))

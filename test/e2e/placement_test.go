@@ -60,7 +60,7 @@ func (p *nodeSet) add(nodes ...string) {
 }
 
 func (p *nodeSet) patchNode(ctx context.Context, node, patch string) error {
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}}
+	n := &corev1.Node{Name: node}
 	return testbed.Patch(ctx, n, client.RawPatch("application/merge-patch+json", []byte(patch)))
 }
 

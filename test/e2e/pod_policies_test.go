@@ -10,7 +10,6 @@ import (
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	nodev1 "k8s.io/api/node/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -28,7 +27,7 @@ func (c *cluster) applyPodPolicy() {
 		"etcd-pods", c.namespace, "sandbox", c.namespace, "registry.example/sidecar:1.0", sidecarImage,
 		`"/sidecar"`, `"/usr/local/bin/etcd", "gateway", "start", "--endpoints=127.0.0.1:2379", "--listen-addr=127.0.0.1:23790"`,
 	).Replace(section.Manifests[0])
-	objects := []client.Object{&nodev1.RuntimeClass{ObjectMeta: metav1.ObjectMeta{Name: c.namespace}, Handler: "runc"}}
+	objects := []client.Object{&nodev1.RuntimeClass{Name: c.namespace, Handler: "runc"}}
 	for text := range strings.SplitSeq(manifests, "\n---\n") {
 		o := &unstructured.Unstructured{}
 		c.Expect(yaml.Unmarshal([]byte(text), &o.Object)).To(gomega.Succeed())
@@ -41,9 +40,8 @@ func (c *cluster) applyPodPolicy() {
 	_, err = testbed.Kubectl(c.t, "label", "namespace", c.namespace, c.namespace+"=custom")
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	c.await("the policy is active", func() {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
-			Namespace: c.namespace, Name: "probe", Labels: map[string]string{"app.kubernetes.io/managed-by": "etcd-operator"},
-		}}
+		pod := &corev1.Pod{
+			Namespace: c.namespace, Name: "probe", Labels: map[string]string{"app.kubernetes.io/managed-by": "etcd-operator"}}
 		pod.Spec.Containers = []corev1.Container{{Name: "probe", Image: sidecarImage, SecurityContext: &corev1.SecurityContext{
 			AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 			RunAsNonRoot: new(true), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
@@ -58,7 +56,7 @@ func TestClusterRunsWithAServiceAccountAndThePolicyOfTheManual(t *testing.T) {
 	tenant := &cluster{Gomega: gomega.NewWithT(t), t: t, ctx: t.Context(), namespace: testbed.Namespace(t), name: "main"}
 	tenant.applyPodPolicy()
 	for _, name := range []string{"first", "second"} {
-		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: tenant.namespace, Name: name}}
+		account := &corev1.ServiceAccount{Namespace: tenant.namespace, Name: name}
 		tenant.Expect(testbed.Create(tenant.ctx, account)).To(gomega.Succeed())
 	}
 	runAs := func(name string) option { return func(o *v1alpha2.EtcdCluster) { o.Spec.ServiceAccountName = name } }

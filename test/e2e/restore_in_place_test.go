@@ -100,7 +100,7 @@ func TestRestoreInPlaceFromAnS3Store(t *testing.T) {
 	c.awaitReady(3)
 	saved := c.writeAndSnapshotDirectly(anonymous)
 	c.Expect(c.bucket.Put(c.ctx, "saved.db", saved.snapshot)).To(gomega.Succeed())
-	reader := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "reader"}}
+	reader := &corev1.ServiceAccount{Namespace: c.namespace, Name: "reader"}
 	c.Expect(testbed.Create(c.ctx, reader)).To(gomega.Succeed())
 	s3 := c.bucket.Location("saved.db", true).S3
 	t.Log(c.runPlugin("restore", c.name, "--in-place", "--apply", "--from", "s3://"+s3.Bucket+"/"+s3.Key, "--endpoint", s3.Endpoint,
@@ -131,7 +131,7 @@ type watchedObject struct {
 func (w *watchedObject) write(value string) {
 	w.t.Helper()
 	w.await("the API server accepts "+value, func() {
-		o := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "watched"}, Data: map[string]string{"value": value}}
+		o := &corev1.ConfigMap{Namespace: "default", Name: "watched", Data: map[string]string{"value": value}}
 		if err := w.kube.Update(w.ctx, o); err != nil {
 			w.Expect(w.kube.Create(w.ctx, o)).To(gomega.Succeed())
 		}

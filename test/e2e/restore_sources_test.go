@@ -14,7 +14,6 @@ import (
 	"github.com/onsi/gomega"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -126,7 +125,7 @@ func (r restoreCase) saveByOperator(old *cluster, p *savedState) option {
 	old.writeStoreSecret(store, nil)
 	old.deleteKeyWrittenAfterSnapshot(p)
 	s := &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{Namespace: old.namespace, Name: "now"},
+		Namespace: old.namespace, Name: "now",
 		Spec: v1alpha2.EtcdSnapshotSpec{
 			ClusterRef: corev1.LocalObjectReference{Name: old.name}, Destination: store.Location("db", false),
 		},

@@ -41,16 +41,15 @@ func (c *cluster) injectSidecar() {
 	c.t.Helper()
 	fail, all := admissionv1.Fail, admissionv1.NamespacedScope
 	policy := &admissionv1.MutatingAdmissionPolicy{
-		ObjectMeta: metav1.ObjectMeta{Name: "mesh-" + c.namespace},
+		Name: "mesh-" + c.namespace,
 		Spec: admissionv1.MutatingAdmissionPolicySpec{
 			FailurePolicy:      &fail,
 			ReinvocationPolicy: admissionv1.NeverReinvocationPolicy,
 			MatchConstraints: &admissionv1.MatchResources{
 				NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: c.namespace}},
-				ResourceRules: []admissionv1.NamedRuleWithOperations{{RuleWithOperations: admissionv1.RuleWithOperations{
+				ResourceRules: []admissionv1.NamedRuleWithOperations{{
 					Operations: []admissionv1.OperationType{admissionv1.Create},
-					Rule:       admissionv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{"pods"}, Scope: &all},
-				}}},
+					APIGroups:  []string{""}, APIVersions: []string{"v1"}, Resources: []string{"pods"}, Scope: &all}},
 			},
 			Mutations: []admissionv1.Mutation{{
 				PatchType: admissionv1.PatchTypeJSONPatch, JSONPatch: &admissionv1.JSONPatch{Expression: addSidecar},
@@ -58,7 +57,7 @@ func (c *cluster) injectSidecar() {
 		},
 	}
 	binding := &admissionv1.MutatingAdmissionPolicyBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: policy.Name}, Spec: admissionv1.MutatingAdmissionPolicyBindingSpec{PolicyName: policy.Name},
+		Name: policy.Name, Spec: admissionv1.MutatingAdmissionPolicyBindingSpec{PolicyName: policy.Name},
 	}
 	for _, o := range []client.Object{policy, binding} {
 		c.Expect(testbed.Create(c.ctx, o)).To(gomega.Succeed())
@@ -69,7 +68,7 @@ func (c *cluster) injectSidecar() {
 		})
 	}
 	c.await("new Pods get the container", func() {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "probe"}}
+		pod := &corev1.Pod{Namespace: c.namespace, Name: "probe"}
 		pod.Spec.SecurityContext = &corev1.PodSecurityContext{
 			RunAsNonRoot: new(true), RunAsUser: new(int64(1000)),
 			SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
@@ -90,7 +89,7 @@ func hasSidecar(p *corev1.Pod) bool {
 func (c *cluster) limitContainers() {
 	c.t.Helper()
 	c.Expect(testbed.Create(c.ctx, &corev1.LimitRange{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "tenant"},
+		Namespace: c.namespace, Name: "tenant",
 		Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{
 			Type:    corev1.LimitTypeContainer,
 			Default: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("50m"), corev1.ResourceMemory: resource.MustParse("64Mi")},

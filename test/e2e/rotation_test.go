@@ -14,7 +14,6 @@ import (
 
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -86,7 +85,7 @@ func (p *userCA) issue(secret string, change ...func(*pki.LeafRequest)) map[stri
 // writeSecret creates or updates a Secret.
 func (p *userCA) writeSecret(name string, data map[string][]byte) {
 	p.t.Helper()
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: p.namespace, Name: name}, Type: corev1.SecretTypeOpaque}
+	secret := &corev1.Secret{Namespace: p.namespace, Name: name, Type: corev1.SecretTypeOpaque}
 	err := testbed.Get(p.ctx, client.ObjectKeyFromObject(secret), secret)
 	if secret.Data = data; err != nil {
 		p.Expect(testbed.Create(p.ctx, secret)).To(gomega.Succeed())
@@ -136,7 +135,7 @@ func TestUserCertificatesAreCheckedRenewedAndReplacedUnderLoad(t *testing.T) {
 				gomega.ContainSubstring(serverSecret)))
 		})
 	}
-	gone := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: peerSecret}}
+	gone := &corev1.Secret{Namespace: w.namespace, Name: peerSecret}
 	w.Expect(testbed.Delete(w.ctx, gone)).To(gomega.Succeed())
 	p.writeSecret(serverSecret, p.issue(serverSecret))
 	w.awaitCondition(v1alpha2.ConditionTLSReady, "False "+v1alpha2.ReasonSecretMissing)

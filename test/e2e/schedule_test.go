@@ -40,8 +40,8 @@ func newBucketCluster(t *testing.T, options ...option) *bucketCluster {
 func (d *bucketCluster) schedule(when string, set func(*v1alpha2.EtcdSnapshotScheduleSpec)) {
 	d.t.Helper()
 	o := &v1alpha2.EtcdSnapshotSchedule{
-		ObjectMeta: metav1.ObjectMeta{Namespace: d.namespace, Name: "often"},
-		Spec:       v1alpha2.EtcdSnapshotScheduleSpec{Schedule: when, Destination: d.bucket.Location("often", true)},
+		Namespace: d.namespace, Name: "often",
+		Spec: v1alpha2.EtcdSnapshotScheduleSpec{Schedule: when, Destination: d.bucket.Location("often", true)},
 	}
 	o.Spec.ClusterRef.Name = d.name
 	if set != nil {

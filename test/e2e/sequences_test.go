@@ -9,7 +9,6 @@ import (
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -26,7 +25,7 @@ func withMemoryRequest(amount string) option {
 func (c *cluster) setQuota(hard corev1.ResourceList) {
 	c.t.Helper()
 	q := &corev1.ResourceQuota{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "tenant"}, Spec: corev1.ResourceQuotaSpec{Hard: hard},
+		Namespace: c.namespace, Name: "tenant", Spec: corev1.ResourceQuotaSpec{Hard: hard},
 	}
 	if testbed.Update(c.ctx, q) != nil {
 		c.Expect(testbed.Create(c.ctx, q)).To(gomega.Succeed())
@@ -89,9 +88,8 @@ func TestRecreatedNodeObjectsCauseNoReplacement(t *testing.T) {
 	}
 	onVolumes.awaitAcks(onVolumes.load, 20)
 	for i := range nodes.Items {
-		again := &corev1.Node{ObjectMeta: metav1.ObjectMeta{
-			Name: nodes.Items[i].Name, Labels: nodes.Items[i].Labels, Annotations: nodes.Items[i].Annotations,
-		}, Spec: nodes.Items[i].Spec}
+		again := &corev1.Node{
+			Name: nodes.Items[i].Name, Labels: nodes.Items[i].Labels, Annotations: nodes.Items[i].Annotations, Spec: nodes.Items[i].Spec}
 		onVolumes.Expect(testbed.Create(t.Context(), again)).To(gomega.Succeed())
 	}
 	for w, before := range map[*busyCluster]any{onVolumes: volumes, inMemory: ram} {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
@@ -21,7 +20,7 @@ func TestMembersAreReplacedIfTheirVolumesCannotChange(t *testing.T) {
 		withSize("1Gi"),
 		func(o *v1alpha2.EtcdCluster) { o.Spec.Storage.Medium = v1alpha2.StorageMediumMemory },
 		func(o *v1alpha2.EtcdCluster) { o.Spec.Storage.Medium = v1alpha2.StorageMediumDefault },
-		func(o *v1alpha2.EtcdCluster) { o.Spec.Storage.StorageClassName = ptr.To("standard") },
+		func(o *v1alpha2.EtcdCluster) { o.Spec.Storage.StorageClassName = new("standard") },
 	} {
 		before := w.identity()
 		w.change(change)

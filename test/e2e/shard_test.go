@@ -78,7 +78,7 @@ func (c *cluster) startShard() string {
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	shard := "e2e-" + string(c.get().UID)[:8]
 	named := metav1.ObjectMeta{Namespace: leader.Namespace, Name: shard}
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: leader.Namespace, Name: shard + "." + v1alpha2.OperatorLease}}
+	lease := &coordinationv1.Lease{Namespace: leader.Namespace, Name: shard + "." + v1alpha2.OperatorLease}
 	pod := &corev1.Pod{ObjectMeta: named, Spec: leader.Spec}
 	pod.Spec.NodeName, pod.Spec.Volumes, pod.Spec.Containers[0].VolumeMounts = "", nil, nil
 	pod.Spec.Containers[0].Args = []string{

@@ -35,7 +35,7 @@ func TestSnapshotsWorkInTheNamespaceOfATenant(t *testing.T) {
 	c.awaitReady(3)
 	c.setQuota(corev1.ResourceList{corev1.ResourceLimitsCPU: resource.MustParse("4"), corev1.ResourceLimitsMemory: resource.MustParse("4Gi")})
 	c.Expect(testbed.Create(c.ctx, &corev1.LimitRange{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "small"},
+		Namespace: c.namespace, Name: "small",
 		Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{Type: corev1.LimitTypeContainer, Default: corev1.ResourceList{
 			corev1.ResourceCPU: resource.MustParse("50m"), corev1.ResourceMemory: resource.MustParse("64Mi"),
 		}}}},

@@ -18,7 +18,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -28,8 +27,8 @@ import (
 func (c *cluster) createSnapshot(name string, to v1alpha2.SnapshotLocation, set func(*v1alpha2.EtcdSnapshotSpec)) {
 	c.t.Helper()
 	o := &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: name},
-		Spec:       v1alpha2.EtcdSnapshotSpec{Destination: to},
+		Namespace: c.namespace, Name: name,
+		Spec: v1alpha2.EtcdSnapshotSpec{Destination: to},
 	}
 	o.Spec.ClusterRef.Name = c.name
 	if set != nil {
@@ -182,7 +181,7 @@ func TestClusterWithoutTLSIsSavedToAVolume(t *testing.T) {
 func (c *cluster) createPVC() {
 	c.t.Helper()
 	c.Expect(testbed.Create(c.ctx, &corev1.PersistentVolumeClaim{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "disk"},
+		Namespace: c.namespace, Name: "disk",
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("64Mi")}},
@@ -232,8 +231,8 @@ func TestSnapshotWaitsForItsStoreAndChangesNoForeignObjects(t *testing.T) {
 func (c *cluster) createStoreService(to *v1alpha2.S3Location) (open func()) {
 	c.t.Helper()
 	c.Expect(testbed.Create(c.ctx, &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "store"},
-		Spec:       corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "s3", Port: 9000}}},
+		Namespace: c.namespace, Name: "store",
+		Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "s3", Port: 9000}}},
 	})).To(gomega.Succeed())
 	at, err := url.Parse(to.Endpoint)
 	c.Expect(err).NotTo(gomega.HaveOccurred())
@@ -242,9 +241,7 @@ func (c *cluster) createStoreService(to *v1alpha2.S3Location) (open func()) {
 	return func() {
 		c.t.Helper()
 		c.Expect(testbed.Create(c.ctx, &discoveryv1.EndpointSlice{
-			ObjectMeta: metav1.ObjectMeta{
-				Namespace: c.namespace, Name: "store", Labels: map[string]string{discoveryv1.LabelServiceName: "store"},
-			},
+			Namespace: c.namespace, Name: "store", Labels: map[string]string{discoveryv1.LabelServiceName: "store"},
 			AddressType: discoveryv1.AddressTypeIPv4,
 			Endpoints:   []discoveryv1.Endpoint{{Addresses: []string{at.Hostname()}}},
 			Ports:       []discoveryv1.EndpointPort{{Name: new("s3"), Port: new(int32(port))}},

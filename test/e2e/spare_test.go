@@ -111,10 +111,8 @@ func (c *cluster) forbidEnlisting() (release func()) {
 		&admissionv1.ValidatingAdmissionPolicy{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicySpec{
 			MatchConstraints: &admissionv1.MatchResources{ResourceRules: []admissionv1.NamedRuleWithOperations{{
 				ResourceNames: []string{spare},
-				RuleWithOperations: admissionv1.RuleWithOperations{
-					Operations: []admissionv1.OperationType{admissionv1.Update},
-					Rule:       admissionv1.Rule{APIGroups: []string{"*"}, APIVersions: []string{"*"}, Resources: []string{"etcdmembers"}},
-				},
+				Operations:    []admissionv1.OperationType{admissionv1.Update},
+				APIGroups:     []string{"*"}, APIVersions: []string{"*"}, Resources: []string{"etcdmembers"},
 			}}},
 			Validations: []admissionv1.Validation{{
 				Expression: "has(object.spec.spare) && !has(object.metadata.labels.probe)", Message: "held by the test",

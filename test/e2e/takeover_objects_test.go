@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -29,9 +30,7 @@ func (e *earlierCluster) createOwned(owner, o client.Object, more map[string]str
 		"app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": e.name, "app.kubernetes.io/managed-by": "etcd-operator",
 		v1alpha2.LabelCluster: e.name,
 	}
-	for key, value := range more {
-		labels[key] = value
-	}
+	maps.Copy(labels, more)
 	o.SetNamespace(e.namespace)
 	o.SetLabels(labels)
 	kind := "EtcdMember"
@@ -49,14 +48,14 @@ func (e *earlierCluster) createServices(o *v1alpha2.EtcdCluster) {
 	clients := corev1.ServicePort{Name: "client", Port: 2379, TargetPort: intstr.FromInt32(2379)}
 	peers := corev1.ServicePort{Name: "peer", Port: 2380, TargetPort: intstr.FromInt32(2380)}
 	e.createOwned(o, &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Name: e.name},
+		Name: e.name,
 		Spec: corev1.ServiceSpec{
 			ClusterIP: corev1.ClusterIPNone, PublishNotReadyAddresses: true, Selector: all, Ports: []corev1.ServicePort{clients, peers},
 		},
 	}, nil)
 	e.createOwned(o, &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Name: e.name + "-client"},
-		Spec:       corev1.ServiceSpec{Selector: all, Ports: []corev1.ServicePort{clients}},
+		Name: e.name + "-client",
+		Spec: corev1.ServiceSpec{Selector: all, Ports: []corev1.ServicePort{clients}},
 	}, nil)
 	size := *o.Spec.Replicas
 	if size == 0 {
@@ -64,7 +63,7 @@ func (e *earlierCluster) createServices(o *v1alpha2.EtcdCluster) {
 	}
 	voters := map[string]string{v1alpha2.LabelCluster: e.name, v1alpha2.LabelRole: v1alpha2.RoleVoter}
 	e.createOwned(o, &policyv1.PodDisruptionBudget{
-		ObjectMeta: metav1.ObjectMeta{Name: e.name},
+		Name: e.name,
 		Spec: policyv1.PodDisruptionBudgetSpec{
 			MinAvailable: new(intstr.FromInt32(size/2 + 1)), Selector: &metav1.LabelSelector{MatchLabels: voters},
 		},
@@ -101,7 +100,7 @@ func (e *earlierCluster) createEarlierMember(o *v1alpha2.EtcdCluster, name strin
 
 	if o.Spec.Storage.Medium != v1alpha2.StorageMediumMemory {
 		e.createOwned(member, &corev1.PersistentVolumeClaim{
-			ObjectMeta: metav1.ObjectMeta{Name: "data-" + name},
+			Name: "data-" + name,
 			Spec: corev1.PersistentVolumeClaimSpec{
 				AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 				Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: o.Spec.Storage.Size}},
@@ -109,13 +108,12 @@ func (e *earlierCluster) createEarlierMember(o *v1alpha2.EtcdCluster, name strin
 		}, component)
 	}
 	component[v1alpha2.LabelRole] = v1alpha2.RoleVoter
-	e.createOwned(member, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: e.podSpec(o, name, known)}, component)
+	e.createOwned(member, &corev1.Pod{Name: name, Spec: e.podSpec(o, name, known)}, component)
 }
 
 func (e *earlierCluster) podSpec(o *v1alpha2.EtcdCluster, name string, known []string) corev1.PodSpec {
-	volumes := []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{
-		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-" + name},
-	}}}
+	volumes := []corev1.Volume{{Name: "data",
+		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-" + name}}}
 	if o.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		volumes[0].VolumeSource = corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{
 			Medium: corev1.StorageMediumMemory, SizeLimit: new(o.Spec.Storage.Size),
@@ -124,9 +122,10 @@ func (e *earlierCluster) podSpec(o *v1alpha2.EtcdCluster, name string, known []s
 	mounts := []corev1.VolumeMount{{Name: "data", MountPath: "/var/lib/etcd"}}
 	if e.secured.Load() {
 		for plane, secret := range map[string]string{"client": serverSecret, "peer": peerSecret} {
-			volumes = append(volumes, corev1.Volume{Name: "tls-" + plane, VolumeSource: corev1.VolumeSource{
+			volumes = append(volumes, corev1.Volume{
+				Name:   "tls-" + plane,
 				Secret: &corev1.SecretVolumeSource{SecretName: secret},
-			}})
+			})
 			mounts = append(mounts, corev1.VolumeMount{Name: "tls-" + plane, MountPath: "/etc/etcd/tls/" + plane, ReadOnly: true})
 		}
 	}
@@ -143,12 +142,10 @@ func (e *earlierCluster) podSpec(o *v1alpha2.EtcdCluster, name string, known []s
 			Ports: []corev1.ContainerPort{
 				{Name: "client", ContainerPort: 2379}, {Name: "peer", ContainerPort: 2380}, {Name: "metrics", ContainerPort: 2381},
 			},
-			LivenessProbe: &corev1.Probe{InitialDelaySeconds: 15, PeriodSeconds: 10, ProbeHandler: corev1.ProbeHandler{
-				TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt32(2380)},
-			}},
-			ReadinessProbe: &corev1.Probe{InitialDelaySeconds: 5, PeriodSeconds: 5, ProbeHandler: corev1.ProbeHandler{
-				HTTPGet: &corev1.HTTPGetAction{Path: "/health", Port: intstr.FromInt32(2381)},
-			}},
+			LivenessProbe: &corev1.Probe{InitialDelaySeconds: 15, PeriodSeconds: 10,
+				TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt32(2380)}},
+			ReadinessProbe: &corev1.Probe{InitialDelaySeconds: 5, PeriodSeconds: 5,
+				HTTPGet: &corev1.HTTPGetAction{Path: "/health", Port: intstr.FromInt32(2381)}},
 			SecurityContext: &corev1.SecurityContext{
 				AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 			},

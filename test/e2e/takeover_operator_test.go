@@ -44,7 +44,7 @@ func installDefinitionsOfVersion05(t *testing.T) {
 func holdLeaseOfVersion05(t *testing.T) (release func()) {
 	t.Helper()
 	g := gomega.NewWithT(t)
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: operatorNamespace, Name: "aa20b3a9.etcd-operator.cozystack.io"}}
+	lease := &coordinationv1.Lease{Namespace: operatorNamespace, Name: "aa20b3a9.etcd-operator.cozystack.io"}
 	g.Expect(client.IgnoreNotFound(testbed.Delete(t.Context(), lease))).To(gomega.Succeed())
 	now := func() *metav1.MicroTime { return new(metav1.NowMicro()) }
 	lease.Spec = coordinationv1.LeaseSpec{

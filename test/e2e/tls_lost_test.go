@@ -7,7 +7,6 @@ import (
 
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -17,7 +16,7 @@ import (
 func (c *cluster) loseSecrets(names ...string) {
 	c.t.Helper()
 	for _, name := range names {
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: name}}
+		secret := &corev1.Secret{Namespace: c.namespace, Name: name}
 		c.Expect(testbed.DeleteByHand(c.ctx, secret)).To(gomega.Succeed())
 	}
 }

@@ -75,7 +75,7 @@ func TestCertificateSourcesChangeUnderLoad(t *testing.T) {
 	w.awaitServed(p)
 	w.awaitTLSStages(v1alpha2.TLSMutual, v1alpha2.TLSSecured)
 	for _, plane := range []resource.Plane{resource.ClientPlane, resource.PeerPlane} {
-		former := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: resource.CASecretName(w.name, plane)}}
+		former := &corev1.Secret{Namespace: w.namespace, Name: resource.CASecretName(w.name, plane)}
 		w.await("the Secret of the previous CA is deleted", func() {
 			w.Expect(apierrors.IsNotFound(testbed.Get(w.ctx, client.ObjectKeyFromObject(former), former))).To(gomega.BeTrue())
 		})

@@ -24,7 +24,7 @@ func TestOneLoginOutlastsRestartsAndReplacements(t *testing.T) {
 	c := newClusterWithAuth(t, encryptedOnly, authenticated, func(o *v1alpha2.EtcdCluster) {
 		o.Spec.Auth.SignedTokens = &v1alpha2.SignedTokens{}
 	})
-	key := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: resource.TokenKeyName(c.awaitReady(3))}}
+	key := &corev1.Secret{Namespace: c.namespace, Name: resource.TokenKeyName(c.awaitReady(3))}
 	token, before := c.logInOverHTTP(), c.podUIDs()
 
 	c.Expect(testbed.Delete(c.ctx, key)).To(gomega.Succeed())

@@ -178,7 +178,7 @@ func (c *cluster) startAPIClients() *apiClients {
 
 func (a *apiClients) createInJournal(name string) {
 	err := a.journal.Sending(name, "")
-	if err == nil && a.send(a.kube.CoreV1().RESTClient().Post().Body(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}})) {
+	if err == nil && a.send(a.kube.CoreV1().RESTClient().Post().Body(&corev1.ConfigMap{Name: name})) {
 		err = a.journal.Acknowledged(name, time.Now())
 	}
 	if err != nil {

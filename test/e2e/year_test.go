@@ -96,7 +96,7 @@ func (y *year) create(values ...string) *yearCluster {
 	y.clusters = append(y.clusters, c)
 	c.bucket = c.newBucket()
 	c.writeStoreSecret(c.bucket, nil)
-	keys := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "keys"}, StringData: c.newKey()}
+	keys := &corev1.Secret{Namespace: c.namespace, Name: "keys", StringData: c.newKey()}
 	c.Expect(testbed.Create(c.ctx, keys)).To(gomega.Succeed())
 	at := c.bucket.Location("often", true)
 	at.EncryptionSecretRef = &corev1.LocalObjectReference{Name: keys.Name}

@@ -116,7 +116,7 @@ func (w *world) createCluster(key client.ObjectKey) {
 		o.SetName(key.Name)
 		w.must(w.kube.Create(w.Context(), o))
 	}
-	w.must(client.IgnoreAlreadyExists(w.kube.Create(w.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: key.Namespace}})))
+	w.must(client.IgnoreAlreadyExists(w.kube.Create(w.Context(), &corev1.Namespace{Name: key.Namespace})))
 	create(&corev1.Secret{}, "stringData: {password: "+rootPassword+", AWS_ACCESS_KEY_ID: none, AWS_SECRET_ACCESS_KEY: none}")
 	spec := fmt.Sprintf("replicas: %d, version: %s, storage: {size: 8Gi}", replicas, etcdVersion)
 	if w.has("tls") {

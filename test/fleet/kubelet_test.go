@@ -99,7 +99,7 @@ func (k *kubelet) bind(ctx context.Context, pod *corev1.Pod) error {
 		return err
 	}
 	return kube.SubResource("binding").Create(ctx, pod, &corev1.Binding{
-		ObjectMeta: metav1.ObjectMeta{Name: pod.Name}, Target: corev1.ObjectReference{Name: "node-" + pod.Labels[v1alpha2.LabelOrdinal]},
+		Name: pod.Name, Target: corev1.ObjectReference{Name: "node-" + pod.Labels[v1alpha2.LabelOrdinal]},
 	})
 }
 

@@ -91,7 +91,7 @@ func TestEachMinorVersionAcceptsEveryOption(t *testing.T) {
 			if code != 0 {
 				t.Fatalf("exit code %d:\n%s", code, output)
 			}
-			for _, line := range strings.Split(output, "\n") {
+			for line := range strings.SplitSeq(output, "\n") {
 				if strings.Contains(strings.ToLower(line), "deprecated") && !strings.Contains(line, "--max-snapshots") { // this flag has no successor
 					t.Errorf("the operator uses a deprecated flag: %s", line)
 				}

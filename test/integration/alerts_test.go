@@ -10,7 +10,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
@@ -216,7 +215,7 @@ func TestPrometheusReadsMetricsOfMembers(t *testing.T) {
 	if at < 0 {
 		t.Fatal("there is no PodMonitor")
 	}
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}
+	c := &v1alpha2.EtcdCluster{Name: "demo"}
 	pod := resource.Pod(resource.Member(c, resource.MemberIntent{}), resource.PodIntent{})
 	selected, _, err := unstructured.NestedStringMap(objects[at].Object, "spec", "selector", "matchLabels")
 	if err != nil || len(selected) == 0 || !labels.SelectorFromSet(selected).Matches(labels.Set(pod.Labels)) {

@@ -22,7 +22,7 @@ import (
 func TestChartTakesValuesOfVersion05(t *testing.T) {
 	render := func(settings string) any {
 		var args []string
-		for _, s := range strings.Fields(settings) {
+		for s := range strings.FieldsSeq(settings) {
 			args = append(args, "--set", s)
 		}
 		objects, err := renderChart(args...)
@@ -133,7 +133,7 @@ func TestDeploymentStaysInAnUpgrade(t *testing.T) {
 				t.Errorf("a new Deployment has the selector %v", got)
 			}
 			create(t, &appsv1.Deployment{
-				ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: tc.former},
+				Namespace: ns, Name: tc.former,
 				Spec: appsv1.DeploymentSpec{
 					Selector: &metav1.LabelSelector{MatchLabels: tc.selector},
 					Template: corev1.PodTemplateSpec{
@@ -154,7 +154,7 @@ func TestImageOfVersion05IsRefused(t *testing.T) {
 	file, ns := kubeconfig(t), newNamespace(t)
 	labels := map[string]string{"app.kubernetes.io/name": "etcd-operator", "app.kubernetes.io/instance": "etcd-operator"}
 	create(t, &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "etcd-operator"},
+		Namespace: ns, Name: "etcd-operator",
 		Spec: appsv1.DeploymentSpec{
 			Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Template: corev1.PodTemplateSpec{
@@ -210,7 +210,7 @@ func TestUpgradeDeletesNoClusters(t *testing.T) {
 	if err := render(); err != nil {
 		t.Errorf("CustomResourceDefinitions of somebody else: %v", err)
 	}
-	crd := &apiextensionsv1.CustomResourceDefinition{ObjectMeta: metav1.ObjectMeta{Name: "etcdclusters.etcd-operator.cozystack.io"}}
+	crd := &apiextensionsv1.CustomResourceDefinition{Name: "etcdclusters.etcd-operator.cozystack.io"}
 	annotate := func(release, namespace, policy string) {
 		t.Helper()
 		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{"meta.helm.sh/release-name":%s,"meta.helm.sh/release-namespace":%s,`+

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -419,8 +418,8 @@ func TestDefaultsAreStoredInTheSpec(t *testing.T) {
 	for claim, c := range map[string]client.Object{
 		"from YAML": object(t, "EtcdCluster", newNamespace(t), "demo", `{version: 3.6.16}`),
 		"from a Go program, which omits zero values": &v1alpha2.EtcdCluster{
-			ObjectMeta: metav1.ObjectMeta{Namespace: newNamespace(t), Name: "demo"},
-			Spec:       v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
+			Namespace: newNamespace(t), Name: "demo",
+			Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
 		},
 	} {
 		t.Run(claim, func(t *testing.T) {

@@ -14,7 +14,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -236,11 +235,11 @@ func TestEmptySpecIsRefused(t *testing.T) {
 func TestOperatorForANamespaceNeedsNoOtherRights(t *testing.T) {
 	h := newHelm(t)
 	everything := []rbacv1.PolicyRule{{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}}}
-	create(t, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: h.namespace, Name: "all"}, Rules: everything})
+	create(t, &rbacv1.Role{Namespace: h.namespace, Name: "all", Rules: everything})
 	create(t, &rbacv1.RoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Namespace: h.namespace, Name: "all"},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "all"},
-		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: "User", Name: "alice"}},
+		Namespace: h.namespace, Name: "all",
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "all"},
+		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: "User", Name: "alice"}},
 	})
 	for _, command := range []string{"install", "upgrade"} {
 		h.run("", command, "operator", filepath.Join(repository, "charts/etcd-operator"), "--kube-as-user", "alice",
@@ -268,10 +267,9 @@ func TestSecondOperatorForAllClustersIsRefused(t *testing.T) {
 // TestChartIsInstalledBesideAnotherOperator: the StatefulSet operator has a ClusterRole that a release of the same name needs, too.
 func TestChartIsInstalledBesideAnotherOperator(t *testing.T) {
 	h := newHelm(t)
-	if err := kube.Create(t.Context(), &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{
+	if err := kube.Create(t.Context(), &rbacv1.ClusterRole{
 		Name:        "taken-metrics-reader",
-		Annotations: map[string]string{"meta.helm.sh/release-name": "taken", "meta.helm.sh/release-namespace": "elsewhere"},
-	}}); err != nil {
+		Annotations: map[string]string{"meta.helm.sh/release-name": "taken", "meta.helm.sh/release-namespace": "elsewhere"}}); err != nil {
 		t.Fatal(err)
 	}
 	chart := filepath.Join(repository, "charts/etcd-operator")
@@ -287,7 +285,7 @@ func TestUpgradeNeverDeletesTheNamespace(t *testing.T) {
 	const settings = "crds.enabled=false,protection.enabled=false,rbac.aggregate=false,metrics.enabled=false,fullnameOverride=keeper"
 	h.run("", "install", "keeper", chart, "--take-ownership", "--set", settings+",createNamespace=true")
 	defer h.run("", "uninstall", "keeper")
-	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: h.namespace}}
+	ns := &corev1.Namespace{Name: h.namespace}
 	patch := client.RawPatch("application/merge-patch+json", []byte(`{"metadata":{"annotations":{"helm.sh/resource-policy":null}}}`))
 	if err := kube.Patch(t.Context(), ns, patch); err != nil {
 		t.Fatal(err)

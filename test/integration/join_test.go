@@ -93,11 +93,11 @@ func TestJoinPreventsDeletionWhileMembersVote(t *testing.T) {
 func TestOnlyTheJobThatWouldRemoveNewMembersIsRefused(t *testing.T) {
 	g, ns := NewWithT(t), newNamespace(t)
 	g.Expect(kube.Create(t.Context(), &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "peers", Labels: map[string]string{v1alpha2.LabelJoinedInto: "uid"}},
-		Spec:       corev1.ServiceSpec{ClusterIP: corev1.ClusterIPNone},
+		Namespace: ns, Name: "peers", Labels: map[string]string{v1alpha2.LabelJoinedInto: "uid"},
+		Spec: corev1.ServiceSpec{ClusterIP: corev1.ClusterIPNone},
 	})).To(Succeed())
 	createJob := func(script, host string) error {
-		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "hook"}}
+		job := &batchv1.Job{Namespace: ns, Name: "hook"}
 		job.Spec.Template.Spec = corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{
 			Name: "job", Image: "etcd", Command: []string{script}, Env: []corev1.EnvVar{{Name: "MEMBERS", Value: "http://etcd-0." + host}},
 		}}}
@@ -113,10 +113,10 @@ func TestOnlyTheJobThatWouldRemoveNewMembersIsRefused(t *testing.T) {
 func TestOldStatefulSetStaysWhileItVotesAndDoesNotReturn(t *testing.T) {
 	g, ns, joined := NewWithT(t), newNamespace(t), map[string]string{v1alpha2.LabelJoinedInto: "uid"}
 	service := &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "peers", Labels: joined},
-		Spec:       corev1.ServiceSpec{ClusterIP: corev1.ClusterIPNone, Selector: joined},
+		Namespace: ns, Name: "peers", Labels: joined,
+		Spec: corev1.ServiceSpec{ClusterIP: corev1.ClusterIPNone, Selector: joined},
 	}
-	set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "etcd", Labels: joined}}
+	set := &appsv1.StatefulSet{Namespace: ns, Name: "etcd", Labels: joined}
 	set.Spec.ServiceName, set.Spec.Selector, set.Spec.Template.Labels = "peers", &metav1.LabelSelector{MatchLabels: joined}, joined
 	set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "etcd", Image: "etcd"}}
 	g.Expect(errors.Join(kube.Create(t.Context(), service), kube.Create(t.Context(), set.DeepCopy()))).To(Succeed())

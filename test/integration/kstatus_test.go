@@ -79,8 +79,8 @@ func TestHelmAndFluxSeeTheCorrectStatus(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := &v1alpha2.EtcdCluster{
-				ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: tc.name},
-				Spec:       v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
+				Namespace: ns, Name: tc.name,
+				Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
 			}
 			create(t, c)
 			if tc.conditions != nil {

@@ -12,7 +12,6 @@ import (
 	. "github.com/onsi/gomega"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -54,9 +53,9 @@ func TestPoliciesRecognizeARenamedOperator(t *testing.T) {
 	g, ns := NewWithT(t), newNamespace(t)
 	m, _ := createMemberAndVolume(t, ns, "demo-a")
 	create(t, &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: ns},
-		RoleRef:    rbacv1.RoleRef{Kind: "ClusterRole", Name: operatorName + "-manager"},
-		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: ns, Name: "renamed"}},
+		Name:     ns,
+		RoleRef:  rbacv1.RoleRef{Kind: "ClusterRole", Name: operatorName + "-manager"},
+		Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: ns, Name: "renamed"}},
 	})
 	cfg := rest.CopyConfig(admin)
 	cfg.Impersonate.UserName = "system:serviceaccount:" + ns + ":renamed"

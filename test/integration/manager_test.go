@@ -24,7 +24,6 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
-	"github.com/cozystack/etcd-operator/internal/operator"
 	"github.com/cozystack/etcd-operator/internal/operator/manager"
 )
 
@@ -60,9 +59,7 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 	g.Eventually(before.leads.Load).Should(BeTrue())
 	stop := startManager(t, manager.Options{
 		MetricsAddress: metrics, ProbeAddress: probes, LeaderElect: true, LeaderElectionNamespace: operatorNamespace,
-		Settings: operator.Settings{
-			OperatorImage: "localhost/etcd-operator:dev", EtcdImageRepository: "localhost/etcd", Workers: 2, ProtectDefinitions: true,
-		},
+		OperatorImage: "localhost/etcd-operator:dev", EtcdImageRepository: "localhost/etcd", Workers: 2, ProtectDefinitions: true,
 		PodSelector: operatorNamespace + ":app=operator",
 	})
 	g.Eventually(httpStatus(t, "http://"+probes+"/readyz", "")).Should(Equal(http.StatusOK))
@@ -70,8 +67,8 @@ func TestOperatorWorksWithItsOwnPermissions(t *testing.T) {
 	checkWaiting(t, before)
 
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: newNamespace(t), Name: "demo"},
-		Spec:       v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
+		Namespace: newNamespace(t), Name: "demo",
+		Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
 	}
 	create(t, c)
 	g.Eventually(func(g Gomega) {
@@ -134,11 +131,11 @@ func checkForeignService(t *testing.T) {
 	g.SetDefaultEventuallyTimeout(patience)
 	ns := newNamespace(t)
 	foreign := &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "main-client"},
-		Spec:       corev1.ServiceSpec{Selector: map[string]string{"app": "theirs"}, Ports: []corev1.ServicePort{{Port: 80}}},
+		Namespace: ns, Name: "main-client",
+		Spec: corev1.ServiceSpec{Selector: map[string]string{"app": "theirs"}, Ports: []corev1.ServicePort{{Port: 80}}},
 	}
 	create(t, foreign)
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "main"}, Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"}}
+	c := &v1alpha2.EtcdCluster{Namespace: ns, Name: "main", Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"}}
 	create(t, c)
 	expectConflict := func(g Gomega, kind string, status metav1.ConditionStatus) {
 		g.Expect(kube.Get(t.Context(), client.ObjectKeyFromObject(c), c)).To(Succeed())
@@ -186,7 +183,7 @@ func startManager(t *testing.T, o manager.Options) (stop func()) {
 // token returns a token of a ServiceAccount in the operator's namespace, and creates the account if needed.
 func token(t *testing.T, serviceAccount string) string {
 	t.Helper()
-	sa := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: operatorNamespace, Name: serviceAccount}}
+	sa := &corev1.ServiceAccount{Namespace: operatorNamespace, Name: serviceAccount}
 	if err := client.IgnoreAlreadyExists(kube.Create(t.Context(), sa)); err != nil {
 		t.Fatal(err)
 	}
@@ -201,9 +198,9 @@ func token(t *testing.T, serviceAccount string) string {
 func grantMetrics(t *testing.T, serviceAccount string) {
 	t.Helper()
 	create(t, &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: serviceAccount},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: operatorName + "-metrics-reader"},
-		Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: operatorNamespace, Name: serviceAccount}},
+		Name:     serviceAccount,
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: operatorName + "-metrics-reader"},
+		Subjects: []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: operatorNamespace, Name: serviceAccount}},
 	})
 }
 

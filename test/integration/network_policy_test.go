@@ -7,7 +7,6 @@ import (
 	. "github.com/onsi/gomega"
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -107,7 +106,7 @@ func checkDefaultPolicy(t *testing.T) {
 	g.Expect(meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady)).To(
 		HaveField("Reason", v1alpha2.ReasonPoliciesNotAllowed))
 
-	deny := &networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "deny"}}
+	deny := &networkingv1.NetworkPolicy{Namespace: ns, Name: "deny"}
 	create(t, deny)
 	g.Eventually(policies, patience).Should(ConsistOf("deny"))
 	g.Expect(kube.Delete(t.Context(), deny)).To(Succeed())

@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	nodev1 "k8s.io/api/node/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -29,9 +28,8 @@ func namespaceWithPolicy(t *testing.T, heading, label, value string) string {
 	for _, o := range objects {
 		createUntilTestEnds(t, o)
 	}
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
-		GenerateName: "test-", Labels: map[string]string{label: value, "pod-security.kubernetes.io/enforce": "restricted"},
-	}}
+	namespace := &corev1.Namespace{
+		GenerateName: "test-", Labels: map[string]string{label: value, "pod-security.kubernetes.io/enforce": "restricted"}}
 	create(t, namespace)
 	return namespace.Name
 }
@@ -46,7 +44,7 @@ func createUntilTestEnds(t *testing.T, o client.Object) {
 func TestPolicyOfTheManualAddsASidecarAndARuntimeClass(t *testing.T) {
 	c := storedCluster(t, namespaceWithPolicy(t, "add-a-sidecar-and-a-runtime-class", "etcd-pods", "custom"), `{version: 3.6.16}`)
 	createUntilTestEnds(t, &nodev1.RuntimeClass{
-		ObjectMeta: metav1.ObjectMeta{Name: "sandbox"}, Handler: "sandbox",
+		Name: "sandbox", Handler: "sandbox",
 		Overhead: &nodev1.Overhead{PodFixed: corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("64Mi")}},
 	})
 	m := resource.Member(c, resource.MemberIntent{Ordinal: 1})

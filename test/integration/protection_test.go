@@ -39,7 +39,7 @@ func clientAs(t *testing.T, user string) client.Client {
 func createMemberAndVolume(t *testing.T, namespace, name string) (*v1alpha2.EtcdMember, *corev1.PersistentVolumeClaim) {
 	t.Helper()
 	m := &v1alpha2.EtcdMember{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
+		Namespace: namespace, Name: name,
 		Spec: v1alpha2.EtcdMemberSpec{
 			ClusterName: "demo", Version: "3.6.16", ClusterToken: "t", PeerURL: "http://" + name + ".demo.ns.svc:2380",
 		},
@@ -53,7 +53,7 @@ func createMemberAndVolume(t *testing.T, namespace, name string) (*v1alpha2.Etcd
 
 func newPVC(namespace, name string) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
+		Namespace: namespace, Name: name,
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}},

@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -62,7 +61,7 @@ func newSchedule(t *testing.T, namespace, spec string) *v1alpha2.EtcdSnapshotSch
 	t.Helper()
 	create(t, object(t, "EtcdSnapshotSchedule", namespace, "often",
 		"{clusterRef: {name: demo}, destination: {pvc: {claimName: backup}}, deletionPolicy: Delete, "+spec+"}"))
-	return &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "often"}}
+	return &v1alpha2.EtcdSnapshotSchedule{Namespace: namespace, Name: "often"}
 }
 
 // checkSchedules creates an EtcdSnapshotSchedule, and requires that the operator has all permissions to serve it.
@@ -70,9 +69,7 @@ func checkSchedules(t *testing.T, g *WithT) {
 	t.Helper()
 	ns := newNamespace(t)
 	create(t, &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: ns, Name: "demo", Annotations: map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled},
-		},
+		Namespace: ns, Name: "demo", Annotations: map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled},
 		Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
 	})
 	o := newSchedule(t, ns, `schedule: "61 * * * *"`)

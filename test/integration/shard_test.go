@@ -19,7 +19,6 @@ import (
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -122,7 +121,7 @@ func (w *shardWorld) start(shard, values string) (stop func()) {
 
 // label sets the label of the cluster to a JSON value, and waits for the next owner.
 func (w *shardWorld) label(value, owner string) {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: w.cluster.Namespace, Name: w.cluster.Name}}
+	c := &v1alpha2.EtcdCluster{Namespace: w.cluster.Namespace, Name: w.cluster.Name}
 	patch := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"labels":{"shard":`+value+`}}}`))
 	w.Expect(kube.Patch(w.t.Context(), c, patch)).To(Succeed())
 	w.Eventually(w.owner, patience, "50ms").Should(Equal(owner))
@@ -143,7 +142,7 @@ func (w *shardWorld) addWork(name string) {
 	for i := range pods.Items {
 		w.Expect(client.IgnoreNotFound(kube.Patch(w.t.Context(), &pods.Items[i], unlabel))).To(Succeed())
 	}
-	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: w.cluster.Namespace, Name: w.cluster.Name}}
+	service := &corev1.Service{Namespace: w.cluster.Namespace, Name: w.cluster.Name}
 	w.Expect(client.IgnoreNotFound(kube.Delete(w.t.Context(), service))).To(Succeed())
 }
 

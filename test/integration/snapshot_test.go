@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -86,13 +85,11 @@ func checkSnapshots(t *testing.T, g *WithT) {
 	t.Helper()
 	ns := newNamespace(t)
 	demo := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: ns, Name: "demo", Annotations: map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled},
-		},
+		Namespace: ns, Name: "demo", Annotations: map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled},
 		Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
 	}
 	s := &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "now"},
+		Namespace: ns, Name: "now",
 		Spec: v1alpha2.EtcdSnapshotSpec{
 			ClusterRef: corev1.LocalObjectReference{Name: "demo"}, DeletionPolicy: v1alpha2.SnapshotDelete,
 			Destination: v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{
@@ -115,8 +112,8 @@ func checkSnapshots(t *testing.T, g *WithT) {
 	create(t, demo)
 	waitsFor(v1alpha2.ReasonClusterNotReady)
 	create(t, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "store"},
-		Data:       map[string][]byte{resource.S3AccessKey: []byte("id"), resource.S3SecretKey: []byte("key")},
+		Namespace: ns, Name: "store",
+		Data: map[string][]byte{resource.S3AccessKey: []byte("id"), resource.S3SecretKey: []byte("key")},
 	})
 	// Pretend that an attempt has failed, because there is no etcd here to take a snapshot of.
 	tried := []byte(`{"status":{"phase":"Failed","attempts":1}}`)

@@ -50,8 +50,8 @@ func TestKindsHaveShortNamesAndCategories(t *testing.T) {
 func TestColumnsShowTheHealthOfAnObject(t *testing.T) {
 	ns := newNamespace(t)
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "demo"},
-		Spec:       v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
+		Namespace: ns, Name: "demo",
+		Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
 	}
 	create(t, c)
 	c.Status.ReadyMembers = 2
@@ -104,8 +104,8 @@ func columns(t *testing.T, namespace, plural string) map[string]any {
 
 func TestScaleSubresourceReadsAndWritesReplicas(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: newNamespace(t), Name: "demo"},
-		Spec:       v1alpha2.EtcdClusterSpec{Version: "3.6.16", Replicas: ptr.To[int32](3)},
+		Namespace: newNamespace(t), Name: "demo",
+		Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16", Replicas: ptr.To[int32](3)},
 	}
 	create(t, c)
 	c.Status.ReadyMembers = 2

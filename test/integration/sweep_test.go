@@ -27,7 +27,7 @@ func TestDeletionProtectionCoversOnlyTheDependentsOfItsCluster(t *testing.T) {
 	g.Expect(kube.Status().Patch(t.Context(), c, client.RawPatch(types.MergePatchType, []byte(listed)))).To(Succeed())
 	secret := func(namespace, name, clientOf string) client.Object {
 		request := map[string]string{v1alpha2.LabelClientCertificateOf: clientOf}
-		return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: request}}
+		return &corev1.Secret{Namespace: namespace, Name: name, Labels: request}
 	}
 	schedule := func(cluster string) client.Object {
 		return object(t, "EtcdSnapshotSchedule", ns, cluster, "{schedule: '@daily', clusterRef: {name: "+cluster+"}}")
@@ -69,7 +69,7 @@ func TestDeletionProtectionCoversTheNamespace(t *testing.T) {
 	create(t, c)
 	create(t, object(t, "EtcdCluster", ns, "other", "{version: 3.6.16}"))
 	create(t, object(t, "EtcdCluster", other, "demo", "{version: 3.6.16}"))
-	namespace := func(name string) client.Object { return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}} }
+	namespace := func(name string) client.Object { return &corev1.Namespace{Name: name} }
 	deleteAs := func(user, name string) error {
 		return clientAs(t, user).Delete(t.Context(), namespace(name), client.DryRunAll)
 	}

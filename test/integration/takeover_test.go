@@ -31,8 +31,8 @@ func createInheritedCluster(t *testing.T) inheritedObjects {
 	t.Helper()
 	ns := newNamespace(t)
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "old"},
-		Spec:       v1alpha2.EtcdClusterSpec{Replicas: ptr.To[int32](1), Version: "3.6.16"},
+		Namespace: ns, Name: "old",
+		Spec: v1alpha2.EtcdClusterSpec{Replicas: ptr.To[int32](1), Version: "3.6.16"},
 	}
 	c.Spec.ImageRepository = "localhost/etcd"
 	create(t, c)
@@ -75,7 +75,7 @@ func createInheritedCluster(t *testing.T) inheritedObjects {
 		},
 	}
 	budget := &policyv1.PodDisruptionBudget{ObjectMeta: about(c.Name, "EtcdCluster", c), Spec: policyv1.PodDisruptionBudgetSpec{
-		MinAvailable: ptr.To(intstr.FromInt32(1)), Selector: &metav1.LabelSelector{MatchLabels: labels},
+		MinAvailable: new(intstr.FromInt32(1)), Selector: &metav1.LabelSelector{MatchLabels: labels},
 	}}
 	for _, o := range []client.Object{claim, objects.pod, objects.service, budget} {
 		create(t, o)

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -277,7 +276,7 @@ func emptyDisk(s *faultRun) error {
 
 // statusLost removes fields of the status, including the cluster ID and token, which the operator records only once.
 func statusLost(s *faultRun) error {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: s.world.ns, Name: clusterName}}
+	c := &v1alpha2.EtcdCluster{Namespace: s.world.ns, Name: clusterName}
 	return patchStatus(s.ctx, s.world.h.kube, c, map[string]any{
 		"clusterID": nil, "clusterToken": nil, "initialMembers": nil, "lastOrdinal": nil, "members": nil, "conditions": nil,
 		"observedGeneration": -1,
@@ -352,7 +351,7 @@ func nodeGone(s *faultRun, r *podRunner) error {
 		return s.world.kubelet.addNode(s.ctx, name)
 	})
 	return errors.Join(s.shortenGracePeriod(),
-		s.world.h.kube.Delete(s.ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}, client.GracePeriodSeconds(0)))
+		s.world.h.kube.Delete(s.ctx, &corev1.Node{Name: name}, client.GracePeriodSeconds(0)))
 }
 
 func scaleUnderFire(s *faultRun) error {

@@ -18,7 +18,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -208,7 +207,7 @@ func (r *podRunner) startContainer() (*process, error) {
 		}
 	}
 	r.current, r.podReady = p, false
-	r.status.Started = ptr.To(false)
+	r.status.Started = new(false)
 	r.status.State = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(p.started)}}
 	return p, nil
 }
@@ -239,7 +238,7 @@ func (r *podRunner) probeContainer(ctx context.Context, p *process) {
 				continue
 			}
 			r.mu.Lock()
-			r.status.Started = ptr.To(true)
+			r.status.Started = new(true)
 			r.mu.Unlock()
 			r.reportStatus(ctx)
 		}
@@ -311,7 +310,7 @@ func (r *podRunner) recordEnd(p *process) {
 	end.Message = r.terminationMessage(p, end.ExitCode)
 	r.k.w.logf("kubelet: %s ended with %d %s: %.300s", r.name, end.ExitCode, end.Reason, end.Message)
 	r.podReady = false
-	r.status.Started = ptr.To(false)
+	r.status.Started = new(false)
 	if r.status.State.Terminated != nil {
 		r.status.LastTerminationState = r.status.State
 	}

@@ -12,7 +12,6 @@ import (
 	"syscall"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -294,7 +293,7 @@ func deletePVCAndPod(s *faultRun, r *podRunner) error {
 
 // deleteMember deletes an EtcdMember, as a user might. Its Pod is deleted with it.
 func (s *faultRun) deleteMember(r *podRunner) error {
-	o := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: s.world.ns, Name: r.name}}
+	o := &v1alpha2.EtcdMember{Namespace: s.world.ns, Name: r.name}
 	p := r.process()
 	return errors.Join(s.world.h.kube.Delete(s.ctx, o), s.awaitEnd(p))
 }
@@ -305,7 +304,7 @@ func (s *faultRun) scale(replicas int32) error {
 
 func (s *faultRun) changeSpec(spec map[string]any) error {
 	s.world.logf("fault: the spec is changed to %v", spec)
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: s.world.ns, Name: clusterName}}
+	c := &v1alpha2.EtcdCluster{Namespace: s.world.ns, Name: clusterName}
 	return patch(s.ctx, s.world.h.kube, c, map[string]any{"spec": spec})
 }
 

@@ -99,7 +99,7 @@ func (k *kubelet) setNodeReady(ctx context.Context, name string, status corev1.C
 	condition := corev1.NodeCondition{
 		Type: corev1.NodeReady, Status: status, Reason: "KubeletReady", LastTransitionTime: now, LastHeartbeatTime: now,
 	}
-	o := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	o := &corev1.Node{Name: name}
 	return patchStatus(ctx, k.w.h.kube, o, map[string]any{"conditions": []corev1.NodeCondition{condition}})
 }
 
@@ -133,7 +133,7 @@ func (k *kubelet) completeStartupCheck(pod *corev1.Pod) {
 		Name: resource.StartupCheckContainer, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}},
 	}
 	status := map[string]any{"phase": corev1.PodSucceeded, "containerStatuses": []corev1.ContainerStatus{end}}
-	o := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
+	o := &corev1.Pod{Namespace: pod.Namespace, Name: pod.Name}
 	if err := patchStatus(k.w.ctx, k.w.h.kube, o, status); err != nil {
 		k.w.logf("complete the startup check in Pod %s: %v", pod.Name, err)
 	}
@@ -237,7 +237,7 @@ func (k *kubelet) provision(ctx context.Context, claimName, nodeName string) (*v
 	if err := k.w.h.kube.Create(ctx, persistentVolume(v, claim)); client.IgnoreAlreadyExists(err) != nil {
 		return nil, fmt.Errorf("create PersistentVolume: %w", err)
 	}
-	bound := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID}}
+	bound := &corev1.PersistentVolumeClaim{Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID}
 	binding := map[string]any{"metadata": map[string]any{"uid": claim.UID}, "spec": map[string]any{"volumeName": v.name}}
 	if err := patch(ctx, k.w.h.kube, bound, binding); err != nil {
 		return nil, fmt.Errorf("bind claim: %w", err)
@@ -265,7 +265,7 @@ func makeVolume(dir string) error {
 
 func persistentVolume(v *volume, claim *corev1.PersistentVolumeClaim) *corev1.PersistentVolume {
 	return &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: v.name},
+		Name: v.name,
 		Spec: corev1.PersistentVolumeSpec{
 			Capacity:               claim.Spec.Resources.Requests,
 			AccessModes:            claim.Spec.AccessModes,
@@ -300,7 +300,7 @@ func (k *kubelet) claimSeen(claim *corev1.PersistentVolumeClaim, gone bool) {
 
 // deleteVolume deletes the volume of a deleted PVC.
 func (k *kubelet) deleteVolume(v *volume) {
-	o := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: v.name}}
+	o := &corev1.PersistentVolume{Name: v.name}
 	ctx := k.w.ctx
 	_ = k.w.h.kube.Delete(ctx, o)
 	_ = patch(ctx, k.w.h.kube, o, map[string]any{"metadata": map[string]any{"finalizers": nil}})
@@ -326,7 +326,7 @@ func (k *kubelet) releasePVCs(ctx context.Context) {
 		}
 		k.mu.Unlock()
 		for _, c := range going {
-			o := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: c.Name}}
+			o := &corev1.PersistentVolumeClaim{Namespace: c.Namespace, Name: c.Name}
 			_ = patch(ctx, k.w.h.kube, o, map[string]any{"metadata": map[string]any{"uid": c.UID, "finalizers": nil}})
 		}
 	}

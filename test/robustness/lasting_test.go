@@ -14,7 +14,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -110,7 +109,7 @@ func anHourLater(inject func(*faultRun) error) func(*faultRun) error {
 		for i := range members {
 			err = errors.Join(err, patch(s.ctx, s.world.h.kube, &members[i], map[string]any{"spec": map[string]any{"clientsFreed": nil}}))
 		}
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: s.world.ns, Name: clusterName}}
+		c := &v1alpha2.EtcdCluster{Namespace: s.world.ns, Name: clusterName}
 		if err = errors.Join(err, patchStatus(s.ctx, s.world.h.kube, c, map[string]any{"replacements": nil, "remedies": nil})); err != nil {
 			return err
 		}

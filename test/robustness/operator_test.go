@@ -47,7 +47,7 @@ func (w *world) startOperator() (*operatorProcess, error) {
 		},
 		Metrics:                 metricsserver.Options{BindAddress: "0"},
 		GracefulShutdownTimeout: ptr.To(time.Duration(0)),
-		Controller:              ctrlconfig.Controller{SkipNameValidation: ptr.To(true), ReconciliationTimeout: 30 * time.Second},
+		Controller:              ctrlconfig.Controller{SkipNameValidation: new(true), ReconciliationTimeout: 30 * time.Second},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("create the operator: %w", err)

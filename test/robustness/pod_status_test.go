@@ -107,7 +107,7 @@ func (r *podRunner) writeStatus(ctx context.Context, phase corev1.PodPhase, cond
 		change["podIP"], change["podIPs"] = address, []corev1.PodIP{{IP: address}}
 		change["hostIP"] = hostIP
 	}
-	o := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
+	o := &corev1.Pod{Namespace: pod.Namespace, Name: pod.Name}
 	body := map[string]any{"metadata": map[string]any{"uid": pod.UID}, "status": change}
 	if err := send(ctx, r.k.w.h.kube.Status().Patch, o, body); client.IgnoreNotFound(err) != nil && ctx.Err() == nil {
 		r.k.w.logf("kubelet: report %s: %v", r.name, err)

@@ -191,8 +191,8 @@ func (r *podRunner) schedule(ctx context.Context) bool {
 // bind assigns the Pod to a node, and waits until the watch reports that.
 func (r *podRunner) bind(ctx context.Context, pod *corev1.Pod, name string) {
 	binding := &corev1.Binding{
-		ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID},
-		Target:     corev1.ObjectReference{Kind: "Node", Name: name},
+		Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID,
+		Target: corev1.ObjectReference{Kind: "Node", Name: name},
 	}
 	if err := r.k.w.h.kube.SubResource("binding").Create(ctx, pod.DeepCopy(), binding); err != nil {
 		return

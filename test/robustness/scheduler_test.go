@@ -4,12 +4,11 @@ package robustness
 
 import (
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
 func nodeObject(name string) *corev1.Node {
-	return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelHostname: name}}}
+	return &corev1.Node{Name: name, Labels: map[string]string{corev1.LabelHostname: name}}
 }
 
 // chooseNode returns the node with the volume of a Pod. Without a volume, it returns the node with the fewest Pods.

@@ -14,8 +14,6 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -34,13 +32,13 @@ const (
 func (w *world) addClients(spec *v1alpha2.EtcdClusterSpec) error {
 	if spec.Auth != nil {
 		password := corev1.LocalObjectReference{Name: appUser}
-		everything := []v1alpha2.AuthPermission{{Prefix: ptr.To(""), Access: v1alpha2.AuthReadWrite}}
+		everything := []v1alpha2.AuthPermission{{Prefix: new(""), Access: v1alpha2.AuthReadWrite}}
 		spec.Auth.Users = []v1alpha2.AuthUser{{Name: appUser, PasswordSecretRef: password, Roles: []string{"all"}}}
 		spec.Auth.Roles = []v1alpha2.AuthRole{{Name: "all", Permissions: everything}}
 	}
 	for _, user := range []string{rootUser, appUser, unknownUser} {
 		secret := &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: w.ns, Name: user, Labels: map[string]string{v1alpha2.LabelClientCertificateOf: clusterName}},
+			Namespace: w.ns, Name: user, Labels: map[string]string{v1alpha2.LabelClientCertificateOf: clusterName},
 			StringData: map[string]string{"username": user, "password": rand.Text()},
 		}
 		if err := w.h.kube.Create(w.ctx, secret); err != nil {

@@ -21,7 +21,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 
@@ -84,7 +83,7 @@ func (h *harness) newWorld(ns string, cfg config, seed uint64) (*world, error) {
 }
 
 func (w *world) createCluster() error {
-	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: w.ns}}
+	ns := &corev1.Namespace{Name: w.ns}
 	if err := w.h.kube.Create(w.ctx, ns); err != nil {
 		return err
 	}
@@ -95,13 +94,13 @@ func (w *world) createCluster() error {
 		return err
 	}
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: w.ns, Name: clusterName},
+		Namespace: w.ns, Name: clusterName,
 		Spec: v1alpha2.EtcdClusterSpec{
-			Replicas: ptr.To(w.cfg.size), Version: w.cfg.version,
-			Storage:           v1alpha2.StorageSpec{Size: resource.MustParse("1Gi"), ReplacedVolumeTTLSeconds: ptr.To(int64(20))},
-			MemberReplacement: v1alpha2.MemberReplacement{MaxPerHour: ptr.To(int32(1000))},
+			Replicas: new(w.cfg.size), Version: w.cfg.version,
+			Storage:           v1alpha2.StorageSpec{Size: resource.MustParse("1Gi"), ReplacedVolumeTTLSeconds: new(int64(20))},
+			MemberReplacement: v1alpha2.MemberReplacement{MaxPerHour: new(int32(1000))},
 			// Frequent snapshots, so that etcd sends one to members that lag.
-			Options: &v1alpha2.EtcdOptions{SnapshotCount: ptr.To(int64(500))},
+			Options: &v1alpha2.EtcdOptions{SnapshotCount: new(int64(500))},
 		},
 	}
 	w.cfg.TurnOn(c)
@@ -173,13 +172,13 @@ func (w *world) deleteObjects() {
 		_ = patch(ctx, w.h.kube, c, map[string]any{"metadata": map[string]any{"finalizers": nil}})
 	}
 	for _, v := range w.kubelet.volumes {
-		o := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: v.name}}
+		o := &corev1.PersistentVolume{Name: v.name}
 		_ = w.h.kube.Delete(ctx, o)
 		_ = patch(ctx, w.h.kube, o, map[string]any{"metadata": map[string]any{"finalizers": nil}})
 		_ = os.RemoveAll(v.dir)
 	}
 	for _, n := range w.kubelet.nodes {
-		_ = w.h.kube.Delete(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: n.name}})
+		_ = w.h.kube.Delete(ctx, &corev1.Node{Name: n.name})
 	}
 }
 

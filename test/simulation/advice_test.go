@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -196,7 +195,7 @@ func given(spec string, then ...action) action {
 
 func created(spec string) action {
 	return func(a *admin) {
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: demo.Name}, Spec: patchedSpec(a.t, spec)}
+		c := &v1alpha2.EtcdCluster{Namespace: namespace, Name: demo.Name, Spec: patchedSpec(a.t, spec)}
 		a.must(a.validatingClient().Create(a.t.Context(), c))
 	}
 }

@@ -108,10 +108,9 @@ func (a *archive) podOfJob(job *batchv1.Job) *corev1.Pod { return a.findPod(jobP
 
 func (a *archive) startJobPod(job *batchv1.Job) {
 	a.t.Helper()
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+	pod := &corev1.Pod{
 		Namespace: namespace, Name: jobPodName(job), Labels: map[string]string{batchv1.JobNameLabel: job.Name},
-		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))},
-	}}
+		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))}}
 	spec := job.Spec.Template.Spec
 	pod.Spec = corev1.PodSpec{NodeName: spec.NodeName, Affinity: spec.Affinity, Tolerations: spec.Tolerations, Volumes: spec.Volumes}
 	a.must(a.store.Create(context.Background(), pod))

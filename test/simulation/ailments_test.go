@@ -22,14 +22,14 @@ type ailment struct {
 }
 
 var (
-	slowFollower  = ailment{name: "a slow disk", Ailment: etcdfake.Ailment{SyncTime: 300 * time.Millisecond}}
+	slowFollower  = ailment{name: "a slow disk", SyncTime: 300 * time.Millisecond}
 	slowLeader    = ailment{name: "a slow disk as the leader", Ailment: slowFollower.Ailment, hitsLeader: true}
-	cutFromPeers  = ailment{name: "a cut from all peers", Ailment: etcdfake.Ailment{CutFromAll: true}}
-	cutOneWay     = ailment{name: "a cut in one direction", Ailment: etcdfake.Ailment{CutOneWay: true}}
-	cutFromLeader = ailment{name: "a cut from the leader", Ailment: etcdfake.Ailment{CutFrom: presentLeader}}
-	packetLoss    = ailment{name: "heavy packet loss", Ailment: etcdfake.Ailment{LosesPackets: true}}
-	hangingDisk   = ailment{name: "a disk that hangs", Ailment: etcdfake.Ailment{DiskHangs: true}}
-	busyClient    = ailment{name: "a client that uses up its CPU", Ailment: etcdfake.Ailment{BusyCores: 1.5}}
+	cutFromPeers  = ailment{name: "a cut from all peers", CutFromAll: true}
+	cutOneWay     = ailment{name: "a cut in one direction", CutOneWay: true}
+	cutFromLeader = ailment{name: "a cut from the leader", CutFrom: presentLeader}
+	packetLoss    = ailment{name: "heavy packet loss", LosesPackets: true}
+	hangingDisk   = ailment{name: "a disk that hangs", DiskHangs: true}
+	busyClient    = ailment{name: "a client that uses up its CPU", BusyCores: 1.5}
 	stuckAilments = []ailment{cutFromPeers, cutOneWay, cutFromLeader, packetLoss, hangingDisk}
 	everyAilment  = slices.Concat([]ailment{slowLeader, slowFollower}, stuckAilments, []ailment{busyClient})
 )

@@ -179,7 +179,7 @@ func (a *archive) requestVerification() {
 // createSnapshot creates the EtcdSnapshot by-hand, unless it exists. The store may still have the data of a deleted one with that name.
 func (a *archive) createSnapshot() {
 	s := &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "by-hand"},
+		Namespace: namespace, Name: "by-hand",
 		Spec: v1alpha2.EtcdSnapshotSpec{
 			DeletionPolicy: []v1alpha2.SnapshotDeletionPolicy{v1alpha2.SnapshotRetain, v1alpha2.SnapshotDelete}[a.rng.IntN(2)],
 			Destination:    a.getSchedule().Spec.Destination,

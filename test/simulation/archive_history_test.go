@@ -44,7 +44,7 @@ func TestSnapshotsMatchTheirObjectsAfterRandomEvents(t *testing.T) {
 func (a *archive) createSchedule() {
 	a.t.Helper()
 	s := &v1alpha2.EtcdSnapshotSchedule{
-		ObjectMeta: metav1.ObjectMeta{Namespace: scheduleKey.Namespace, Name: scheduleKey.Name},
+		Namespace: scheduleKey.Namespace, Name: scheduleKey.Name,
 		Spec: v1alpha2.EtcdSnapshotScheduleSpec{
 			Schedule: "*/10 * * * *", ConcurrencyPolicy: v1alpha2.ConcurrencyForbid, DeletionPolicy: v1alpha2.SnapshotRetain,
 			Destination: v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -61,15 +60,13 @@ func (a *archive) createCluster() {
 	a.clusterCount++
 	ctx := context.Background()
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name}, Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
+		Namespace: demo.Namespace, Name: demo.Name, Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
 	}
 	a.must(a.store.Create(ctx, c))
 	c.Status.ClusterID = fmt.Sprintf("c%d", a.clusterCount)
 	a.must(a.store.Status().Update(ctx, c))
 	m := &v1alpha2.EtcdMember{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: namespace, Name: fmt.Sprintf("demo-%d", a.clusterCount), Labels: resource.Labels(demo.Name, c.UID, "member"),
-		},
+		Namespace: namespace, Name: fmt.Sprintf("demo-%d", a.clusterCount), Labels: resource.Labels(demo.Name, c.UID, "member"),
 		Spec: v1alpha2.EtcdMemberSpec{ClusterName: demo.Name},
 	}
 	a.must(a.store.Create(ctx, m))
@@ -91,8 +88,8 @@ func (a *archive) createCredentials() {
 	a.t.Helper()
 	if a.secret("store") == nil {
 		a.must(a.store.Create(context.Background(), &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "store"},
-			Data:       map[string][]byte{task.S3AccessKey: []byte("id"), task.S3SecretKey: []byte("sesame")},
+			Namespace: namespace, Name: "store",
+			Data: map[string][]byte{task.S3AccessKey: []byte("id"), task.S3SecretKey: []byte("sesame")},
 		}))
 	}
 }

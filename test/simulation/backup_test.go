@@ -132,7 +132,7 @@ func (w *world) createAgain(annotations map[string]string, reason string) {
 	w.must(w.store.Delete(w.t.Context(), old))
 	w.waitFor("the members are deleted", func() bool { return len(w.members())+w.countPods() == 0 })
 	w.must(w.store.Create(w.t.Context(), &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: old.Namespace, Name: old.Name, Annotations: annotations}, Spec: old.Spec,
+		Namespace: old.Namespace, Name: old.Name, Annotations: annotations, Spec: old.Spec,
 	}))
 	w.waitFor("the cluster waits with "+reason, func() bool {
 		if len(w.members()) > 0 {

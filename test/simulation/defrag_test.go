@@ -6,7 +6,6 @@ import (
 	"time"
 
 	policyv1 "k8s.io/api/policy/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -22,7 +21,7 @@ func defragment(w *world) {
 	for _, p := range w.kubelet.processes {
 		p.SetDBSize(1000<<20, 100<<20)
 	}
-	o := &v1alpha2.EtcdDefrag{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: defragKey.Name}}
+	o := &v1alpha2.EtcdDefrag{Namespace: namespace, Name: defragKey.Name}
 	o.Spec.ClusterRef.Name = demo.Name
 	w.must(w.store.Create(context.Background(), o))
 }

@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -104,7 +103,7 @@ func (r *randomHistory) requestDefrag(*v1alpha2.EtcdMember) {
 	for _, p := range r.kubelet.processes {
 		p.SetDBSize(300<<20, 1<<20)
 	}
-	request := &v1alpha2.EtcdDefrag{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: defragKey.Name}}
+	request := &v1alpha2.EtcdDefrag{Namespace: namespace, Name: defragKey.Name}
 	request.Spec.ClusterRef.Name = demo.Name
 	r.must(client.IgnoreAlreadyExists(r.store.Create(r.t.Context(), request)))
 }

@@ -60,7 +60,7 @@ func TestReportFollowsABusyClientWhoseProcessEnds(t *testing.T) {
 
 func TestSlowDiskIsFoundAtTheCPULimit(t *testing.T) {
 	p := newPatient(t, littleCPU)
-	p.afflict(p.name, ailment{Ailment: etcdfake.Ailment{SyncTime: slowFollower.SyncTime, BusyCores: 0.1}}, ofNode)
+	p.afflict(p.name, ailment{SyncTime: slowFollower.SyncTime, BusyCores: 0.1}, ofNode)
 	p.expectMeasured("the member leaves the Service", p.isLeftOut)
 }
 

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -16,7 +15,7 @@ import (
 
 func newNode(name string) *corev1.Node {
 	return &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelHostname: name}},
+		Name: name, Labels: map[string]string{corev1.LabelHostname: name},
 		Status: corev1.NodeStatus{
 			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
 			NodeInfo:   corev1.NodeSystemInfo{OSImage: "Debian GNU/Linux 12 (bookworm)"},
@@ -133,8 +132,8 @@ func TestMemberStaysOnACordonedNodeIfNoOtherNodeHasRoom(t *testing.T) {
 	w.kubelet.room = 1
 	for _, name := range []string{"node-b", "node-c"} {
 		w.must(w.store.Create(t.Context(), &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "other-" + name, Labels: map[string]string{"other": ""}},
-			Spec:       corev1.PodSpec{NodeName: name, SchedulingGates: []corev1.PodSchedulingGate{{Name: "never"}}},
+			Namespace: namespace, Name: "other-" + name, Labels: map[string]string{"other": ""},
+			Spec: corev1.PodSpec{NodeName: name, SchedulingGates: []corev1.PodSchedulingGate{{Name: "never"}}},
 		}))
 	}
 	cordonNodeOfAMember(w)

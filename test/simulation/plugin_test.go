@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -30,8 +29,8 @@ func (a *admin) runPlugin(args string) ([]byte, error) { return a.runPluginWith(
 func (a *admin) runPluginWith(stderr io.Writer, args string) ([]byte, error) {
 	var out bytes.Buffer
 	s := cli.NewSession(cli.Environment{
-		IOStreams: genericiooptions.IOStreams{In: strings.NewReader(""), Out: &out, ErrOut: stderr},
-		Clock:     turningClock{a.clock, a.world}, Getenv: func(string) string { return "" },
+		In: strings.NewReader(""), Out: &out, ErrOut: stderr,
+		Clock: turningClock{a.clock, a.world}, Getenv: func(string) string { return "" },
 	})
 	s.Connect = func() (client.Client, etcd.Dialer, func(string) error, error) {
 		return kubetest.Intercept(a.validatingClient(), a.listUnstored), a.dialer, func(string) error { return nil }, nil

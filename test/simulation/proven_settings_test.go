@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -119,8 +118,8 @@ func TestMembersGetTheMostMemoryThatALimitRangeAllows(t *testing.T) {
 	x := newSequence(t, networkDisks)
 	most := corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("1Gi")}
 	x.must(x.store.Create(t.Context(), &corev1.LimitRange{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "most"},
-		Spec:       corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{Type: corev1.LimitTypeContainer, Max: most}}},
+		Namespace: namespace, Name: "most",
+		Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{Type: corev1.LimitTypeContainer, Max: most}}},
 	}))
 	x.validate = limitMemory("1Gi")
 	x.startThree(autoscaled)

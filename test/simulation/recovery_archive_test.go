@@ -33,7 +33,7 @@ func (k *kubelet) reportFetch(pod *corev1.Pod) string {
 
 // archiveAllWrites creates a schedule whose archive has the data of the only member. Its status knows one revision less.
 func (w *world) archiveAllWrites() *v1alpha2.ArchivePoint {
-	s := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "continuous"}}
+	s := &v1alpha2.EtcdSnapshotSchedule{Namespace: namespace, Name: "continuous"}
 	s.Spec.ClusterRef.Name, s.Spec.Destination.S3 = demo.Name, &v1alpha2.S3Location{Bucket: "etcd", Key: "demo"}
 	w.must(w.store.Create(w.t.Context(), s))
 	w.etcd.Copy(etcdArgs(&w.livePods()[0]).Volume, "s3://etcd/demo/")

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -16,7 +15,7 @@ func (w *world) requestSnapshot(name string) *v1alpha2.EtcdSnapshot {
 	share := barePVC("backups-" + name)
 	share.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteMany}
 	w.must(w.store.Create(w.t.Context(), share))
-	s := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	s := &v1alpha2.EtcdSnapshot{Namespace: namespace, Name: name}
 	s.Spec.ClusterRef.Name, s.Spec.Destination.PVC = demo.Name, &v1alpha2.PVCLocation{ClaimName: share.Name}
 	w.must(w.store.Create(w.t.Context(), s))
 	return s

@@ -33,7 +33,7 @@ func newOrphans(t *testing.T) (x *mixed, voters []string) {
 		}
 	}
 	x.must(x.store.Delete(t.Context(), x.cluster()))
-	again := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: demo.Name}, Spec: old.Spec}
+	again := &v1alpha2.EtcdCluster{Namespace: namespace, Name: demo.Name, Spec: old.Spec}
 	x.must(x.store.Create(t.Context(), again))
 	x.syncCache()
 	return x, voters
@@ -74,7 +74,7 @@ func TestOrphansAreRestoredBesideADeadNode(t *testing.T) {
 	x.requireOrphansServe(2, "to choose other volumes")
 	x.chooseVolumes(voters[1:]...)
 	x.requireOrphansServe(2, "delete etcdmember "+voters[0])
-	x.must(x.store.Delete(t.Context(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: voters[0]}}))
+	x.must(x.store.Delete(t.Context(), &v1alpha2.EtcdMember{Namespace: namespace, Name: voters[0]}))
 	x.awaitRestoredOrphans()
 }
 

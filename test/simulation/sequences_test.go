@@ -186,9 +186,8 @@ func TestReappliedEtcdMemberDoesNotStartWithoutData(t *testing.T) {
 	for range 100 {
 		w.turn()
 	}
-	copied := &v1alpha2.EtcdMember{Spec: m.Spec, ObjectMeta: metav1.ObjectMeta{
-		Namespace: m.Namespace, Name: m.Name, Labels: m.Labels, Annotations: m.Annotations, OwnerReferences: m.OwnerReferences,
-	}}
+	copied := &v1alpha2.EtcdMember{Spec: m.Spec,
+		Namespace: m.Namespace, Name: m.Name, Labels: m.Labels, Annotations: m.Annotations, OwnerReferences: m.OwnerReferences}
 	w.must(w.store.Create(t.Context(), copied))
 	// The watchdog checks that the member does not start.
 	w.waitFor("the status reports the lost data", func() bool { return w.reason() == "ReplacementManual" })
@@ -304,7 +303,7 @@ func TestVoterIsIdentifiedByItsVolumeImmediately(t *testing.T) {
 		list, _ := w.memberList()
 		w.watchdog.membersDeleted = true
 		w.must(w.store.Delete(t.Context(), &v1alpha2.EtcdMember{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: list.Members[n-1].Name},
+			Namespace: namespace, Name: list.Members[n-1].Name,
 		}))
 		w.collectGarbage(t.Context())
 		w.kubelet.sync(t.Context())

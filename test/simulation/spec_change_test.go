@@ -10,7 +10,6 @@ import (
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	"github.com/google/go-cmp/cmp"
 	storagev1 "k8s.io/api/storage/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -118,8 +117,8 @@ func createdWith(t *testing.T, spec v1alpha2.EtcdClusterSpec) *mixed {
 		x.runIfDue("network", demo)
 		x.user.issueCertificates()
 	}
-	x.must(x.store.Create(t.Context(), &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: secondClass}}))
-	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name}, Spec: spec}
+	x.must(x.store.Create(t.Context(), &storagev1.StorageClass{Name: secondClass}))
+	cluster := &v1alpha2.EtcdCluster{Namespace: demo.Namespace, Name: demo.Name, Spec: spec}
 	x.must(x.store.Create(t.Context(), cluster.DeepCopy()))
 	x.awaitSteadyState()
 	return x

@@ -46,7 +46,7 @@ func TestRemovingStandbyDiscardsANewerTimelineOnlyWithConsent(t *testing.T) {
 	t.Parallel()
 	r := plainStandby(t)
 	r.primaryEnded = true
-	later := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: "later"}}
+	later := &v1alpha2.EtcdSnapshot{Namespace: demo.Namespace, Name: "later"}
 	later.Spec.ClusterRef, later.Spec.Destination.PVC = corev1.LocalObjectReference{Name: demo.Name}, &v1alpha2.PVCLocation{ClaimName: "b"}
 	r.must(r.store.Create(t.Context(), later))
 	later.Status = v1alpha2.EtcdSnapshotStatus{

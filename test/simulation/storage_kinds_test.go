@@ -45,19 +45,20 @@ func worldWith(t *testing.T, kind storageKind) *world {
 }
 
 func barePVC(name string) *corev1.PersistentVolumeClaim {
-	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	return &corev1.PersistentVolumeClaim{Namespace: namespace, Name: name}
 }
 
 // addBarePod creates a Pod without containers, and those of its PVCs that do not exist.
 func (w *world) addBarePod(name string, spec corev1.PodSpec, claims ...string) {
 	for _, claim := range claims {
 		w.must(client.IgnoreAlreadyExists(w.store.Create(w.t.Context(), barePVC(claim))))
-		spec.Volumes = append(spec.Volumes, corev1.Volume{Name: claim, VolumeSource: corev1.VolumeSource{
+		spec.Volumes = append(spec.Volumes, corev1.Volume{
+			Name:                  claim,
 			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim},
-		}})
+		})
 	}
 	w.must(w.store.Create(w.t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{"name": name}}, Spec: spec,
+		Namespace: namespace, Name: name, Labels: map[string]string{"name": name}, Spec: spec,
 	}))
 	w.kubelet.sync(w.t.Context())
 }

@@ -80,7 +80,7 @@ func (w *world) useStorage(kind storageKind) {
 		provisioner = "kubernetes.io/no-provisioner"
 	}
 	w.must(w.store.Create(ctx, &storagev1.StorageClass{
-		ObjectMeta:  metav1.ObjectMeta{Name: string(kind), Annotations: map[string]string{"storageclass.kubernetes.io/is-default-class": "true"}},
+		Name: string(kind), Annotations: map[string]string{"storageclass.kubernetes.io/is-default-class": "true"},
 		Provisioner: provisioner, VolumeBindingMode: &mode, AllowVolumeExpansion: new(kind != localDisks),
 	}))
 	w.must(w.store.Delete(ctx, newNode("node"))) // it comes back with a zone
@@ -227,7 +227,7 @@ func (w *world) bind(ctx context.Context, claim *corev1.PersistentVolumeClaim, v
 
 func (w *world) newVolume(name string, size apiresource.Quantity) *corev1.PersistentVolume {
 	return &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Name: name,
 		Spec: corev1.PersistentVolumeSpec{
 			StorageClassName: string(w.storage.kind), PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimDelete,
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}, Capacity: corev1.ResourceList{corev1.ResourceStorage: size},

@@ -56,11 +56,9 @@ func TestClusterThatVersion05DidNotStartIsStarted(t *testing.T) {
 // addUnstartedMember creates an EtcdMember as version 0.5 does.
 func (w *world) addUnstartedMember(name string, bootstraps bool) *v1alpha2.EtcdMember {
 	m := &v1alpha2.EtcdMember{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: namespace, Name: name, Labels: inheritedLabels(name), Finalizers: []string{inheritedFinalizer},
-			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(w.cluster(), v1alpha2.GroupVersion.WithKind("EtcdCluster"))},
-		},
-		Spec: v1alpha2.EtcdMemberSpec{ClusterName: demo.Name, Version: "3.6.16", Bootstrap: bootstraps},
+		Namespace: namespace, Name: name, Labels: inheritedLabels(name), Finalizers: []string{inheritedFinalizer},
+		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(w.cluster(), v1alpha2.GroupVersion.WithKind("EtcdCluster"))},
+		Spec:            v1alpha2.EtcdMemberSpec{ClusterName: demo.Name, Version: "3.6.16", Bootstrap: bootstraps},
 	}
 	w.must(w.store.Create(w.t.Context(), m))
 	w.syncCache()
@@ -180,7 +178,7 @@ func TestSelfSignedMembersGoOnWithoutTheStatus(t *testing.T) {
 // DNS names from another Service, and the existing one stays unchanged.
 func TestMembersGetDNSNamesFromTheHeadlessServiceInTheSpec(t *testing.T) {
 	w := newWorld(t, 1)
-	clients := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: demo.Name}}
+	clients := &corev1.Service{Namespace: namespace, Name: demo.Name}
 	w.must(w.store.Create(t.Context(), clients))
 	w.create(3, "")
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.HeadlessService = "demo-headless" })

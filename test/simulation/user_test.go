@@ -68,7 +68,7 @@ func (p *user) writeSecret(name string, data map[string][]byte) {
 		p.must(p.store.Update(p.t.Context(), s))
 		return
 	}
-	p.must(p.store.Create(p.t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Data: data}))
+	p.must(p.store.Create(p.t.Context(), &corev1.Secret{Namespace: namespace, Name: name, Data: data}))
 }
 
 func (p *user) deleteSecret(name string) {

@@ -37,7 +37,7 @@ func changeVersion(version string) func(*world) { return func(w *world) { w.setV
 func changeVersionWithSchedule(version string) func(*world) {
 	return func(w *world) {
 		w.must(w.store.Create(context.Background(), &v1alpha2.EtcdSnapshotSchedule{
-			ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: "nightly"},
+			Namespace: demo.Namespace, Name: "nightly",
 			Spec: v1alpha2.EtcdSnapshotScheduleSpec{
 				ClusterRef:  corev1.LocalObjectReference{Name: demo.Name},
 				Destination: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups"}},
@@ -229,7 +229,7 @@ func TestWaitingUpgradeDoesNotBlockOtherSettings(t *testing.T) {
 func TestUnsetVersionIsChosenOnce(t *testing.T) {
 	w := newWorld(t, 1)
 	w.must(w.store.Create(t.Context(), &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name}, Spec: v1alpha2.EtcdClusterSpec{Replicas: new(int32(3))},
+		Namespace: demo.Namespace, Name: demo.Name, Spec: v1alpha2.EtcdClusterSpec{Replicas: new(int32(3))},
 	}))
 	w.waitFor("the cluster is ready", func() bool { return w.cluster().Status.Template != nil && w.ready() })
 	if n, wanted := w.countAtVersion(etcdversion.Newest()), w.cluster().Status.WantedVersion; n != 3 || wanted != etcdversion.Newest() {

@@ -137,7 +137,7 @@ func inGo(t *testing.T, path string) (all []text) {
 	}
 	at := func(n ast.Node) string { return fmt.Sprintf("%s:%d", path, files.Position(n.Pos()).Line) }
 	for _, group := range file.Comments {
-		for _, paragraph := range strings.Split(group.Text(), "\n\n") {
+		for paragraph := range strings.SplitSeq(group.Text(), "\n\n") {
 			all = append(all, text{at(group), paragraph})
 		}
 	}
@@ -168,7 +168,7 @@ func inMarkdown(t *testing.T, path string) (all []text) {
 			all = append(all, paragraph)
 			paragraph = text{place: fmt.Sprintf("%s:%d", path, i+2)}
 			if strings.HasPrefix(line, "|") {
-				for _, cell := range strings.Split(line, "|") {
+				for cell := range strings.SplitSeq(line, "|") {
 					all = append(all, text{fmt.Sprintf("%s:%d", path, i+1), cell})
 				}
 			}

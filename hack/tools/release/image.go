@@ -24,7 +24,7 @@ func (r release) writeImage() error {
 			return err
 		}
 		platform := &v1.Platform{OS: "linux", Architecture: arch}
-		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{Platform: platform}})
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Platform: platform})
 	}
 	folder, err := os.MkdirTemp("", "image")
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -39,11 +38,11 @@ func TestUndoThatFailedInItsLastStepRepeatsOnlyThatStep(t *testing.T) {
 // Two clusters in a namespace may have snapshots and schedules with the same names, if different operators run them.
 func TestSnapshotsAndSchedulesOfAnotherClusterStay(t *testing.T) {
 	w := newBackupWorld(t)
-	snapshot := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "nightly-7"}}
+	snapshot := &v1alpha2.EtcdSnapshot{Namespace: "shop", Name: "nightly-7"}
 	snapshot.Spec.ClusterRef.Name = "another"
 	kubetest.Must(t, w.Create(t.Context(), snapshot.DeepCopy()))
 	kubetest.Must(t, w.plan().run(t.Context()))
-	schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "nightly"}}
+	schedule := &v1alpha2.EtcdSnapshotSchedule{Namespace: "shop", Name: "nightly"}
 	kubetest.Must(t, w.Delete(t.Context(), schedule.DeepCopy()))
 	schedule.Spec.ClusterRef.Name = "another"
 	kubetest.Must(t, w.Create(t.Context(), schedule.DeepCopy()))
@@ -70,7 +69,7 @@ func TestInterruptedMigrationDoesNotGoOnWithoutItsCluster(t *testing.T) {
 				return errors.Join(client.IgnoreNotFound(w.Delete(t.Context(), earlier)), deleteNew(w))
 			},
 			"to continue the migration, delete that EtcdCluster": func(w *world) error { // for example, GitOps applies the printed manifest
-				another := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}}
+				another := &v1alpha2.EtcdCluster{Namespace: "shop", Name: "etcd"}
 				return errors.Join(deleteNew(w), w.Create(t.Context(), another))
 			},
 		} {
@@ -110,7 +109,7 @@ func TestMigrationAndUndoContinueAfterAVolumeIsLost(t *testing.T) {
 			w := newWorld(t, nil)
 			w.takeSteps(steps)
 			kubetest.Must(t, w.Delete(t.Context(), earlierPod("etcd-0")))
-			lost := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data-etcd-0"}}
+			lost := &corev1.PersistentVolumeClaim{Namespace: "shop", Name: "data-etcd-0"}
 			kubetest.Must(t, w.Delete(t.Context(), lost))
 			if err := run(w.plan()); err != nil {
 				t.Errorf("after %d steps, the %s cannot go on: %v", steps, action, err)

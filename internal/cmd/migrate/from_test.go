@@ -163,7 +163,7 @@ func TestOldKeysAreReadBeforeTheNewClusterIsCreated(t *testing.T) {
 		return errEnough
 	}
 	c := &copier{command: &command{api: apiClient{w.Client, etcd.Adapter{}}, now: time.Now}, directory: t.TempDir(), source: f.serve(t)}
-	c.Out, c.cluster = io.Discard, &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "new"}}
+	c.Out, c.cluster = io.Discard, &v1alpha2.EtcdCluster{Namespace: "shop", Name: "new"}
 	if err := c.copy(t.Context()); !errors.Is(err, errEnough) {
 		t.Error(err)
 	}

@@ -79,7 +79,7 @@ func TestMigrationGoesOnAfterTheLastPodAndItsConfigMapAreLost(t *testing.T) {
 	for _, name := range []string{"etcd-0", "etcd-1", "etcd-2"} {
 		kubetest.Must(t, w.Delete(t.Context(), earlierPod(name)))
 	}
-	kubetest.Must(t, w.Delete(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-cluster-state"}}))
+	kubetest.Must(t, w.Delete(t.Context(), &corev1.ConfigMap{Namespace: "shop", Name: "etcd-cluster-state"}))
 	c := &command{api: apiClient{w.Client, unreachable{}}, now: time.Now}
 	c.Out = io.Discard
 	kubetest.Must(t, c.applyPlan(t.Context(), w.plan()))
@@ -87,8 +87,8 @@ func TestMigrationGoesOnAfterTheLastPodAndItsConfigMapAreLost(t *testing.T) {
 
 func TestMigrationGoesOnAfterPeopleDeleteObjects(t *testing.T) {
 	for claim, o := range map[string]client.Object{
-		"a PodDisruptionBudget": &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}},
-		"a Service":             &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}},
+		"a PodDisruptionBudget": &policyv1.PodDisruptionBudget{Namespace: "shop", Name: "etcd"},
+		"a Service":             &corev1.Service{Namespace: "shop", Name: "etcd"},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			w := newWorld(t, nil)
@@ -137,8 +137,8 @@ func TestMigrationDoesNotReuseEtcdMembersOfADeletedCluster(t *testing.T) {
 func TestTwoRunsAtOnceGiveRootThePasswordThatTheOperatorUses(t *testing.T) {
 	w := newAuthWorld(t)
 	kubetest.Must(t, w.Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "mine"},
-		Data:       map[string][]byte{"username": []byte("root"), "password": []byte("another")},
+		Namespace: "shop", Name: "mine",
+		Data: map[string][]byte{"username": []byte("root"), "password": []byte("another")},
 	}))
 	began := false
 	first, second := w.plan(), w.plan()
@@ -262,7 +262,7 @@ func TestClusterDeletedAfterAMigrationWithAStoppedOperatorIsNotCreatedAgain(t *t
 // StatefulSet would start that member again.
 func TestUndoRefusesAClusterThatShrankAfterAMigrationWithAStoppedOperator(t *testing.T) {
 	w := migrateWhileOperatorIsStopped(t)
-	kubetest.Must(t, w.Delete(t.Context(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-2"}}))
+	kubetest.Must(t, w.Delete(t.Context(), &v1alpha2.EtcdMember{Namespace: "shop", Name: "etcd-2"}))
 	kubetest.Must(t, w.Delete(t.Context(), earlierPod("etcd-2")))
 	if err := w.plan().undo(t.Context()); err == nil {
 		t.Error("--undo succeeded, so the StatefulSet starts a member that etcd has removed")
@@ -291,7 +291,7 @@ func TestVolumesStayWhenAClusterIsDeletedBeforeItIsTakenOver(t *testing.T) {
 func TestUndoRefusesAShrunkClusterAfterAnInterruptedWait(t *testing.T) {
 	w := newWorld(t, nil)
 	w.takeSteps(8) // all steps; only the wait for the operator is left
-	kubetest.Must(t, w.Delete(t.Context(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-2"}}))
+	kubetest.Must(t, w.Delete(t.Context(), &v1alpha2.EtcdMember{Namespace: "shop", Name: "etcd-2"}))
 	kubetest.Must(t, w.Delete(t.Context(), earlierPod("etcd-2")))
 	if err := w.plan().undo(t.Context()); err == nil {
 		t.Error("--undo succeeded, so the StatefulSet starts a member that etcd has removed")

@@ -9,7 +9,6 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -107,8 +106,8 @@ func newAuthWorld(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t, func(all map[string]client.Object) {
 		all["root"] = &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-root-credentials"},
-			Data:       map[string][]byte{"username": []byte("root"), "password": []byte("secret")},
+			Namespace: "shop", Name: "etcd-root-credentials",
+			Data: map[string][]byte{"username": []byte("root"), "password": []byte("secret")},
 		}
 	})
 	w.etcd.users = &users{enabled: true, passwords: map[string]string{"root": ""}, write: w.write}
@@ -162,10 +161,10 @@ func newBackupWorld(t *testing.T) *world {
 			}
 		}
 		all["webhook"] = &admissionv1.ValidatingWebhookConfiguration{
-			ObjectMeta: metav1.ObjectMeta{Name: "earlier"},
+			Name: "earlier",
 			Webhooks: []admissionv1.ValidatingWebhook{{
 				Name: "clusters", FailurePolicy: new(admissionv1.Fail),
-				Rules: []admissionv1.RuleWithOperations{{Rule: admissionv1.Rule{APIGroups: []string{"etcd.aenix.io"}}}},
+				Rules: []admissionv1.RuleWithOperations{{APIGroups: []string{"etcd.aenix.io"}}},
 			}},
 		}
 	})

@@ -181,7 +181,7 @@ func earlierObjects() map[string]client.Object {
 	cluster.SetUID("old cluster")
 	cluster.SetName("etcd")
 	owner := []metav1.OwnerReference{*metav1.NewControllerRef(cluster, sourceOperators[0].kind)}
-	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: own}}
+	template := corev1.PodTemplateSpec{Labels: own}
 	set := &appsv1.StatefulSet{Spec: appsv1.StatefulSetSpec{
 		ServiceName: "etcd-headless", Template: template, Selector: &metav1.LabelSelector{MatchLabels: own},
 	}}
@@ -208,7 +208,7 @@ func earlierObjects() map[string]client.Object {
 		pod := earlierPod(name)
 		pod.Labels = own
 		pod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("StatefulSet"))}
-		pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: shop.Namespace, Name: "data-" + name, Labels: own}}
+		pvc := &corev1.PersistentVolumeClaim{Namespace: shop.Namespace, Name: "data-" + name, Labels: own}
 		pvc.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("4Gi")}
 		all[name], all["data-"+name] = pod, pvc
 	}
@@ -217,7 +217,7 @@ func earlierObjects() map[string]client.Object {
 
 func earlierPod(name string) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: shop.Namespace, Name: name, UID: types.UID(name)},
+		Namespace: shop.Namespace, Name: name, UID: types.UID(name),
 		Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{
 				Name: "etcd", Image: "registry.example/etcd:v3.5.35", Command: []string{"etcd"},
@@ -227,9 +227,8 @@ func earlierPod(name string) *corev1.Pod {
 				},
 				VolumeMounts: []corev1.VolumeMount{{Name: "data", MountPath: "/var/run/etcd"}},
 			}},
-			Volumes: []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{
-				PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-" + name},
-			}}},
+			Volumes: []corev1.Volume{{Name: "data",
+				PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-" + name}}},
 		},
 		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
 	}

@@ -39,7 +39,7 @@ func TestServerCertificateWithoutItsCAIsRefused(t *testing.T) {
 		for name, data := range map[string]map[string][]byte{
 			"server": {"tls.crt": []byte("certificate"), "tls.key": []byte("key")}, "server-ca": {"ca.crt": []byte("one")},
 		} {
-			all[name] = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Data: data}
+			all[name] = &corev1.Secret{Namespace: "shop", Name: name, Data: data}
 		}
 	})
 	s, statuses, err := (apiClient{w.Client, dialer{}}).readCluster(t.Context(), shop)
@@ -137,8 +137,8 @@ func TestClusterWithManyBackupsIsMigrated(t *testing.T) {
 
 // The kubelet rejects or evicts a Pod before its container has started. Its status has no containers then.
 func TestBackupEndsIfItsPodIsEvicted(t *testing.T) {
-	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "save"}, Status: batchv1.JobStatus{Failed: 1}}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "save-x"}}
+	job := &batchv1.Job{Namespace: "shop", Name: "save", Status: batchv1.JobStatus{Failed: 1}}
+	pod := &corev1.Pod{Namespace: "shop", Name: "save-x"}
 	pod.Labels = map[string]string{batchv1.JobNameLabel: "save"}
 	pod.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", Message: "The node was low on resource: ephemeral-storage."}
 	c := &command{api: apiClient{Client: kubetest.NewClient(job, pod)}}

@@ -13,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -47,7 +46,7 @@ func (w *world) replacePods() {
 func TestUndoRefusesAClusterThatHasGrown(t *testing.T) {
 	w := newWorld(t, nil)
 	kubetest.Must(t, w.plan().run(t.Context()))
-	added := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-x7k2b"}}
+	added := &v1alpha2.EtcdMember{Namespace: "shop", Name: "etcd-x7k2b"}
 	added.Spec.ClusterName = "etcd"
 	kubetest.Must(t, w.Create(t.Context(), added))
 	before := w.state()
@@ -63,7 +62,7 @@ func TestUndoRefusesAClusterThatHasGrown(t *testing.T) {
 func TestUndoRefusesAClusterThatHasShrunk(t *testing.T) {
 	w := newWorld(t, nil)
 	kubetest.Must(t, w.plan().run(t.Context()))
-	kubetest.Must(t, w.Delete(t.Context(), &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-2"}}))
+	kubetest.Must(t, w.Delete(t.Context(), &v1alpha2.EtcdMember{Namespace: "shop", Name: "etcd-2"}))
 	kubetest.Must(t, w.Delete(t.Context(), earlierPod("etcd-2")))
 	if err := w.plan().undo(t.Context()); err == nil || !strings.Contains(err.Error(), "only 2 of 3 members are left") {
 		t.Errorf("got %v", err)
@@ -138,7 +137,7 @@ func TestNothingChangesIfTheAPIRefusesTheNewEtcdCluster(t *testing.T) {
 func TestUndoCreatesMissingObjectsAgain(t *testing.T) {
 	w := newWorld(t, nil)
 	kubetest.Must(t, w.plan().run(t.Context()))
-	kubetest.Must(t, w.Delete(t.Context(), &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}}))
+	kubetest.Must(t, w.Delete(t.Context(), &policyv1.PodDisruptionBudget{Namespace: "shop", Name: "etcd"}))
 	kubetest.Must(t, w.plan().undo(t.Context()))
 	kubetest.Must(t, w.Get(t.Context(), shop, &policyv1.PodDisruptionBudget{}))
 	kubetest.Must(t, w.Get(t.Context(), shop, &appsv1.StatefulSet{}))
@@ -170,7 +169,7 @@ func TestNewClusterKeepsTolerationsAndNodeSelector(t *testing.T) {
 
 func TestNameConflictsAndAMissingCAAreRefused(t *testing.T) {
 	w := newWorld(t, func(all map[string]client.Object) {
-		all["new"] = &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}}
+		all["new"] = &v1alpha2.EtcdCluster{Namespace: "shop", Name: "etcd"}
 		all["clients"].SetName("etcd-client")
 		if o, ok := all["etcd"].(*unstructured.Unstructured); ok {
 			o.Object["spec"] = map[string]any{
@@ -179,7 +178,7 @@ func TestNameConflictsAndAMissingCAAreRefused(t *testing.T) {
 			}
 		}
 		for name, ca := range map[string]string{"peer": "one", "peer-ca": "another"} {
-			all[name] = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Data: map[string][]byte{"ca.crt": []byte(ca)}}
+			all[name] = &corev1.Secret{Namespace: "shop", Name: name, Data: map[string][]byte{"ca.crt": []byte(ca)}}
 		}
 	})
 	s, statuses, err := (apiClient{w.Client, dialer{}}).readCluster(t.Context(), shop)

@@ -9,7 +9,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/kubetest"
@@ -34,7 +33,7 @@ func TestWaitsContinueAfterAnOutageOfTheAPIServer(t *testing.T) {
 		"for a deletion": func(t *testing.T) error {
 			m := newWorld(t, nil).plan()
 			m.Client = restarting(m.Client)
-			return m.awaitGone(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "gone"}}, "u")
+			return m.awaitGone(t.Context(), &corev1.Pod{Namespace: "shop", Name: "gone"}, "u")
 		},
 		"for the take-over by the operator": func(t *testing.T) error {
 			w := newWorld(t, nil)
@@ -44,8 +43,8 @@ func TestWaitsContinueAfterAnOutageOfTheAPIServer(t *testing.T) {
 			return m.awaitAdoption(t.Context())
 		},
 		"for the Job that saves a snapshot": func(t *testing.T) error {
-			job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "save"}, Status: batchv1.JobStatus{Succeeded: 1}}
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "save-x"}}
+			job := &batchv1.Job{Namespace: "shop", Name: "save", Status: batchv1.JobStatus{Succeeded: 1}}
+			pod := &corev1.Pod{Namespace: "shop", Name: "save-x"}
 			pod.Labels = map[string]string{batchv1.JobNameLabel: "save"}
 			pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
 				Name: resource.AgentContainer, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}},

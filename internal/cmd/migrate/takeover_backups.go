@@ -74,7 +74,7 @@ func (t *Target) translateBackups(s *Source) {
 			t.Notes = append(t.Notes, fmt.Sprintf("EtcdBackupSchedule %s is not converted to an EtcdSnapshotSchedule: %v", o.GetName(), err))
 			continue
 		}
-		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: o.GetName()}}
+		schedule := &v1alpha2.EtcdSnapshotSchedule{Namespace: s.namespace(), Name: o.GetName()}
 		schedule.Spec.Schedule = before.Spec.Schedule
 		schedule.Spec.Destination = before.Spec.Destination
 		schedule.Spec.ClusterRef.Name = s.name()
@@ -118,7 +118,7 @@ func translateBackup(s *Source, o *unstructured.Unstructured) (*v1alpha2.EtcdSna
 	if len(validation.IsDNS1123Subdomain(name)) > 0 || task.URI(task.StoredAt(name, at, v1alpha2.CompressionNone)) != file.URI {
 		return nil, fmt.Errorf("no EtcdSnapshot can refer to a file with this name or path; to restore the backup, use %s directly", file.URI)
 	}
-	snapshot := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: name}}
+	snapshot := &v1alpha2.EtcdSnapshot{Namespace: s.namespace(), Name: name}
 	snapshot.Spec.ClusterRef.Name = s.name()
 	snapshot.Spec.Destination = at
 	snapshot.Status = v1alpha2.EtcdSnapshotStatus{

@@ -20,7 +20,7 @@ func TestPrintedPlanMatchesTheStateOfTheMigration(t *testing.T) {
 	printed := func(key types.NamespacedName, change func(*command)) string {
 		t.Helper()
 		var out bytes.Buffer
-		c := &command{IOStreams: genericiooptions.IOStreams{Out: &out}, api: apiClient{w.Client, w.etcd}, now: time.Now}
+		c := &command{Out: &out, api: apiClient{w.Client, w.etcd}, now: time.Now}
 		change(c)
 		if _, err := c.plan(t.Context(), key); err != nil {
 			t.Fatal(err)

@@ -95,8 +95,8 @@ func (c *command) createTrust(ctx context.Context, s *Source, name string) (*cor
 		return nil, err
 	}
 	trust := &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: name},
-		Data:       map[string]string{task.TrustKey: string(server.Data[task.TrustKey])},
+		Namespace: s.namespace(), Name: name,
+		Data: map[string]string{task.TrustKey: string(server.Data[task.TrustKey])},
 	}
 	if err := c.api.Create(ctx, trust); err != nil {
 		return nil, fmt.Errorf("create ConfigMap %s: %w", name, err)
@@ -105,7 +105,7 @@ func (c *command) createTrust(ctx context.Context, s *Source, name string) (*cor
 }
 
 func agentJob(s *Source, at v1alpha2.SnapshotLocation, name, image string, trust *corev1.ConfigMap) (*batchv1.Job, error) {
-	snapshot := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: name, UID: types.UID(name)}}
+	snapshot := &v1alpha2.EtcdSnapshot{Namespace: s.namespace(), Name: name, UID: types.UID(name)}
 	snapshot.Spec.ClusterRef.Name = s.name()
 	snapshot.Spec.Destination = at
 	source := resource.AgentSource{ClusterID: observe.FormatID(s.Etcd.ClusterID), DatabaseBytes: s.databaseBytes}

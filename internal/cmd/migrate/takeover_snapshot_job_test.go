@@ -9,7 +9,6 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
@@ -25,8 +24,8 @@ func TestBackupEndsAlthoughAProxyStillRuns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "save"}, Status: batchv1.JobStatus{Active: 1}}
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "save-x", Labels: map[string]string{batchv1.JobNameLabel: "save"}}}
+		job := &batchv1.Job{Name: "save", Status: batchv1.JobStatus{Active: 1}}
+		pod := &corev1.Pod{Name: "save-x", Labels: map[string]string{batchv1.JobNameLabel: "save"}}
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{
 			{Name: resource.AgentContainer, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Message: string(message)}}},
 			{Name: "proxy", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},

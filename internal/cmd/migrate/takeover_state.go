@@ -41,7 +41,7 @@ func (m *migration) setState(ctx context.Context, state string) error {
 }
 
 func (m *migration) annotate(ctx context.Context, annotation, value string) error {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: m.source.namespace(), Name: secretName(m.source.name())}}
+	secret := &corev1.Secret{Namespace: m.source.namespace(), Name: secretName(m.source.name())}
 	return patchObject(ctx, m, secret, func(o *corev1.Secret) { metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotation, value) })
 }
 

@@ -169,9 +169,7 @@ func (m *migration) store(ctx context.Context) error {
 		return fmt.Errorf("encode the objects as JSON: %w", err)
 	}
 	err = m.Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: m.source.namespace(), Name: secretName(m.source.name()), Labels: map[string]string{labelMigration: m.source.name()},
-		},
+		Namespace: m.source.namespace(), Name: secretName(m.source.name()), Labels: map[string]string{labelMigration: m.source.name()},
 		Data: map[string][]byte{sourceKey: text}, Immutable: new(true),
 	})
 	if apierrors.IsAlreadyExists(err) && m.isNew {

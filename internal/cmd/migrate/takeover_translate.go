@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -38,8 +37,8 @@ type Target struct {
 func translate(s *Source) *Target {
 	pod, template := &s.Pods[0], &s.StatefulSet.Spec.Template // the template lacks the settings that Kubernetes adds to Pods
 	t := &Target{Cluster: &v1alpha2.EtcdCluster{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: s.name()},
+		APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster",
+		Namespace: s.namespace(), Name: s.name(),
 		Spec: v1alpha2.EtcdClusterSpec{
 			Replicas: new(int32(len(s.Pods))), Version: s.runningVersion(), Storage: storage(s), Resources: pod.Spec.Containers[0].Resources,
 			TLS: translateTLS(s), AdditionalMetadata: addedMetadata(template), Affinity: affinity(&template.Spec),
@@ -113,10 +112,8 @@ func extraArgsAdvice(flags []string) string {
 func translateMember(s *Source, c *v1alpha2.EtcdCluster, pod *corev1.Pod) *v1alpha2.EtcdMember {
 	data, _ := s.dataOf(pod)
 	m := &v1alpha2.EtcdMember{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: c.Namespace, Name: pod.Name, Labels: memberLabels(c.Name, pod.Name),
-			Annotations: map[string]string{annotationDataDirectory: data.directory, annotationServiceName: s.StatefulSet.Spec.ServiceName},
-		},
+		Namespace: c.Namespace, Name: pod.Name, Labels: memberLabels(c.Name, pod.Name),
+		Annotations: map[string]string{annotationDataDirectory: data.directory, annotationServiceName: s.StatefulSet.Spec.ServiceName},
 		Spec: v1alpha2.EtcdMemberSpec{
 			ClusterName: c.Name, Version: c.Spec.Version, Storage: c.Spec.Storage, Resources: c.Spec.Resources, Options: c.Spec.Options,
 			AdditionalMetadata: c.Spec.AdditionalMetadata, Affinity: c.Spec.Affinity, Tolerations: c.Spec.Tolerations,

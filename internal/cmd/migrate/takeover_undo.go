@@ -322,6 +322,6 @@ func (m *migration) finishUndo(ctx context.Context) error {
 	if err := m.resumeWebhooks(ctx); err != nil {
 		return err
 	}
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: m.source.namespace(), Name: secretName(m.source.name())}}
+	secret := &corev1.Secret{Namespace: m.source.namespace(), Name: secretName(m.source.name())}
 	return client.IgnoreNotFound(m.Delete(ctx, secret))
 }

@@ -22,7 +22,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/client-go/tools/remotecommand"
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -175,9 +174,7 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 
 	var out bytes.Buffer
 	s := cli.NewSession(cli.Environment{
-		IOStreams: genericiooptions.IOStreams{
-			In: cmp.Or[io.Reader](st.in, strings.NewReader("")), Out: &out, ErrOut: cmp.Or[io.Writer](st.errOut, &out),
-		},
+		In: cmp.Or[io.Reader](st.in, strings.NewReader("")), Out: &out, ErrOut: cmp.Or[io.Writer](st.errOut, &out),
 		Clock: clocktesting.NewFakeClock(now), Getenv: func(string) string { return "" },
 	})
 	s.Stream, s.Attach = st.stream, st.attach

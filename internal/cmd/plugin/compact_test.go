@@ -30,7 +30,7 @@ func TestAScriptCompactsWhatAnArchiveMayLackOnlyWithYes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			state := demoState(3)
-			s := &schedule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"}}
+			s := &schedule{Namespace: "default", Name: "nightly"}
 			s.Spec.ClusterRef.Name = "demo"
 			s.Spec.Continuous = &v1alpha2.ContinuousBackup{}
 			s.Status.Continuous = &v1alpha2.ContinuousStatus{Timeline: state.Cluster.Status.ClusterID, End: &v1alpha2.ArchivePoint{Revision: 9e6}}

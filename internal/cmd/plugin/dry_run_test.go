@@ -50,7 +50,7 @@ func writingCommands() []writingCommand {
 	serving := func() testEnv { return servingEnv(v1alpha2.StorageMediumDefault) }
 	waiting := func() testEnv {
 		env := restoreEnv(nil)
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "back"}}
+		c := &v1alpha2.EtcdCluster{Namespace: "default", Name: "back"}
 		c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: "ClusterFromBackup"}}
 		c.Status.WantedVersion = "3.7.4"
 		env.objects = append(env.objects, c)
@@ -214,6 +214,6 @@ func TestTheManifestOfAStoredScheduleHasOnlyWhatUsersWrite(t *testing.T) {
 
 func TestNoManifestTakesOverAnotherSecret(t *testing.T) {
 	env := autoTLSEnv()
-	env.objects = []client.Object{&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "web"}}}
+	env.objects = []client.Object{&corev1.Secret{Namespace: "default", Name: "web"}}
 	contains(t, env.transcript(t, "certificate demo shop --secret web --dry-run=client -o yaml"), "error: the Secret web already exists")
 }

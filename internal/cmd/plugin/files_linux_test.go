@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	. "github.com/onsi/gomega"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/etcd"
@@ -60,7 +59,7 @@ func TestStdoutGetsOnlyTheDataUnderEachOfItsNames(t *testing.T) {
 	stdout, err := os.Create(path)
 	g.Expect(err).To(Succeed())
 	defer stdout.Close()
-	s := cli.NewSession(cli.Environment{IOStreams: genericiooptions.IOStreams{Out: stdout, ErrOut: io.Discard}})
+	s := cli.NewSession(cli.Environment{Out: stdout, ErrOut: io.Discard})
 	for _, name := range []string{"-", path} {
 		file, err := s.CreateFile(t.Context(), name, false)
 		g.Expect(err).To(Succeed())

@@ -51,7 +51,7 @@ func TestThousandClustersTakeFewRequestsAndTheWorstComeFirst(t *testing.T) {
 	}{"status": {3, "down forgotten degraded demo"}, "doctor": {9, "down degraded forgotten crowded"}} {
 		env, requests := fleetOf(999), 0
 		env.readError = func() error { requests++; return nil }
-		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "tenant-0007", Name: "nightly"}}
+		schedule := &v1alpha2.EtcdSnapshotSchedule{Namespace: "tenant-0007", Name: "nightly"}
 		schedule.Spec.ClusterRef.Name = "demo"
 		env.objects = append(env.objects, schedule)
 		out, _ := env.run(t, command, "-A", "-o", "json")

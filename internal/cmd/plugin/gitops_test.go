@@ -56,7 +56,7 @@ func TestScheduleSetUnderGitOps(t *testing.T) {
 }
 
 func TestRestoreKeepsTheVersionInGit(t *testing.T) {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "back", UID: "u2"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "default", Name: "back", UID: "u2"}
 	c.Spec.Version = "3.5.36"
 	c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: "ClusterFromBackup"}}
 	syncFromGit(c, "version")

@@ -34,7 +34,7 @@ func TestNoMemberIsInterruptedDuringAnEviction(t *testing.T) {
 func TestDefragStopsWhileAnEtcdDefragRuns(t *testing.T) {
 	s, calls := roomyState(3), []string{}
 	s.Members[2].Object.Annotations = map[string]string{v1alpha2.AnnotationDefrag: "tidy/u"}
-	running := &v1alpha2.EtcdDefrag{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "tidy", UID: "u"}}
+	running := &v1alpha2.EtcdDefrag{Namespace: "default", Name: "tidy", UID: "u"}
 	running.Status.Phase = v1alpha2.EtcdDefragPhaseRunning
 	env := testEnv{state: s, objects: []client.Object{running}, dialer: changeRecorder{stateDialer{State: s}, &calls, nil}}
 	if _, err := env.run(t, "defrag", "demo"); err == nil || !strings.Contains(err.Error(), "EtcdDefrag") || len(calls) > 0 {

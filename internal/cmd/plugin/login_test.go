@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -68,10 +67,10 @@ func TestStatusLogsInAsRootIfTheUserMayReadThePassword(t *testing.T) {
 
 func TestCredentialsSecretSelectsTheEtcdUser(t *testing.T) {
 	s, _, objects := securedState(t, false)
-	objects = append(objects, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "jane"}, Data: map[string][]byte{
+	objects = append(objects, &corev1.Secret{Namespace: "default", Name: "jane", Data: map[string][]byte{
 		"username": []byte("root"), "password": []byte("swordfish"),
-	}}, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "other"}},
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-app"}, Data: map[string][]byte{"password": []byte("x")}})
+	}}, &corev1.Secret{Namespace: "default", Name: "other"},
+		&corev1.Secret{Namespace: "default", Name: "demo-app", Data: map[string][]byte{"password": []byte("x")}})
 	s.Cluster.Spec.Auth = &v1alpha2.AuthSpec{Users: []v1alpha2.AuthUser{
 		{Name: "app", PasswordSecretRef: corev1.LocalObjectReference{Name: "demo-app"}},
 	}}
@@ -104,7 +103,7 @@ func TestCredentialsSecretSelectsTheEtcdUser(t *testing.T) {
 
 func TestRejectedCredentialsSecretHasItsInvisibleCharactersNamed(t *testing.T) {
 	s, _, objects := securedState(t, false)
-	objects = append(objects, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "jane"}, Data: map[string][]byte{
+	objects = append(objects, &corev1.Secret{Namespace: "default", Name: "jane", Data: map[string][]byte{
 		"username": []byte("jane\n"), "password": []byte("\ufeffswordfish"),
 	}})
 	st := testEnv{state: s, objects: objects, dialer: loginDialer{stateDialer{State: s}, "swordfish"}}

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -35,7 +34,7 @@ func withRecord(t *testing.T, name string, spec *v1alpha2.EtcdClusterSpec) testE
 const oddText = "odd\x1b[2J\x1b[31m\r\u009b\x7f\u202e\nforged"
 
 func withOddSnapshot() testEnv {
-	snapshot := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"}}
+	snapshot := &v1alpha2.EtcdSnapshot{Namespace: "default", Name: "nightly"}
 	snapshot.Spec.ClusterRef.Name, snapshot.Spec.Destination.S3 = "demo", &v1alpha2.S3Location{Bucket: "etcd", Key: oddText}
 	return testEnv{state: demoState(3), objects: []client.Object{snapshot}}
 }

@@ -97,7 +97,7 @@ func TestPromoteFindsNewerDataAtItsOwnSite(t *testing.T) {
 		Comparison: &v1alpha2.StandbyComparison{Since: new(metav1.NewTime(now.AddDate(-1, 0, 0)))},
 	}
 	withSnapshot := func() testEnv {
-		s := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "base"}}
+		s := &v1alpha2.EtcdSnapshot{Namespace: "default", Name: "base"}
 		s.Spec.ClusterRef.Name, s.Status.CompletedAt = "demo", new(metav1.NewTime(now.Add(-time.Hour)))
 		s.Status.Artifact = &v1alpha2.SnapshotArtifact{ClusterID: "b", Revision: 90}
 		return testEnv{state: demoState(1), objects: []client.Object{s}}

@@ -120,7 +120,7 @@ func TestNodesAreAddedToARecovery(t *testing.T) {
 // "recover --drill" rehearses a loss of quorum on a copy of the cluster, demo-drill. A failure to read that EtcdCluster must not be
 // reported as a copy that exists already.
 func TestADrillSaysThatItsCopyExistsOnlyIfItDoes(t *testing.T) {
-	left := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-drill"}}
+	left := &v1alpha2.EtcdCluster{Namespace: "default", Name: "demo-drill"}
 	_, err := testEnv{state: demoState(3), objects: []client.Object{left}}.run(t, "recover", "demo", "--drill")
 	if err == nil || !strings.Contains(err.Error(), "EtcdCluster demo-drill exists") {
 		t.Errorf("with a copy: %v", err)
@@ -196,13 +196,12 @@ func TestThePreviousDataIsThatBeforeTheLastSuccessfulRestore(t *testing.T) {
 	env := restoreEnv(nil)
 	c := env.state.Cluster
 	c.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryFailed, StartedAt: metav1.NewTime(now)}
-	env.objects = append(env.objects, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+	env.objects = append(env.objects, &corev1.PersistentVolumeClaim{
 		Namespace: c.Namespace, Name: "data-before",
 		Labels: map[string]string{v1alpha2.LabelClusterUID: string(c.UID), v1alpha2.LabelSetAside: v1alpha2.SetAsideRecovered},
 		Annotations: map[string]string{
 			v1alpha2.AnnotationSetAsideAt: now.Add(-time.Hour).UTC().Format(time.RFC3339), v1alpha2.AnnotationMemberID: "a1",
-		},
-	}})
+		}})
 	out, err := env.run(t, "restore", "demo", "--in-place", "--from", "previous")
 	if err != nil {
 		t.Error(err)
@@ -214,7 +213,7 @@ func TestThePreviousDataIsThatBeforeTheLastSuccessfulRestore(t *testing.T) {
 // is the user. patchError ends the command when it requests the restore, and so shows that the command went on.
 func TestARestoreInPlaceSaysWhyItTakesNoSnapshotAndGoesOn(t *testing.T) {
 	schedule := func(name string) client.Object {
-		o := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
+		o := &v1alpha2.EtcdSnapshotSchedule{Namespace: "default", Name: name}
 		o.Spec.ClusterRef.Name = "demo"
 		return o
 	}

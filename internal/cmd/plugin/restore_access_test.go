@@ -51,7 +51,7 @@ func TestARestoreRequiresCertificatesIfTheSettingsOfItsSourceAreUnknown(t *testi
 }
 
 func TestACopyAdmitsTheClientsOfItsSourceAndNoOthers(t *testing.T) {
-	deny := &networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "deny"}}
+	deny := &networkingv1.NetworkPolicy{Namespace: "default", Name: "deny"}
 	deny.Spec.PolicyTypes = []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}
 	for name, tc := range map[string]struct {
 		change    func(*testEnv)

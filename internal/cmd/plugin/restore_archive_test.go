@@ -9,7 +9,6 @@ import (
 
 	"filippo.io/age"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -37,14 +36,14 @@ func withPoints(t *testing.T, st testEnv) testEnv {
 	}
 	source.Snapshot()
 	source.Generate(59, 5, 10)
-	schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}}
+	schedule := &v1alpha2.EtcdSnapshotSchedule{Namespace: "default", Name: "demo"}
 	schedule.Spec.ClusterRef.Name, schedule.Spec.Continuous = "demo", &v1alpha2.ContinuousBackup{}
 	schedule.Spec.Destination.S3 = &v1alpha2.S3Location{
 		Endpoint: "https://s3.example.com", Bucket: "etcd", Key: "demo", ForcePathStyle: true,
 		CredentialsSecretRef: &corev1.LocalObjectReference{Name: "s3"},
 	}
 	st.objects = append(st.objects, schedule, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "s3"}, Data: map[string][]byte{task.S3AccessKey: {1}, task.S3SecretKey: {1}},
+		Namespace: "default", Name: "s3", Data: map[string][]byte{task.S3AccessKey: {1}, task.S3SecretKey: {1}},
 	})
 	return st
 }
@@ -92,7 +91,7 @@ func TestAPointWithoutItsKeyIsRefused(t *testing.T) {
 		source.Key = encryption.PublicKey(right.Recipient().String())
 		source.Generate(2, 5, 10)
 		st.objects = append(st.objects, &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "keys"}, Data: map[string][]byte{task.KeysFile: []byte(key)},
+			Namespace: "default", Name: "keys", Data: map[string][]byte{task.KeysFile: []byte(key)},
 		})
 		_, err := st.run(t, strings.Fields("restore other --like demo --timeline b --encryption keys"+fromBucket)...)
 		if (err != nil) != isRefused || isRefused && !strings.Contains(err.Error(), string(source.Key.Name())) {
@@ -111,7 +110,7 @@ func TestAPlanNamesOrRefusesPlainObjectsAtALocationWithKeys(t *testing.T) {
 	source.Put("a", "plain")
 	plain := source.Flush().Name
 	st.objects = append(st.objects, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "keys"}, Data: map[string][]byte{task.KeysFile: []byte(key.String())},
+		Namespace: "default", Name: "keys", Data: map[string][]byte{task.KeysFile: []byte(key.String())},
 	})
 	const restore = "restore other --like demo --timeline b --encryption keys" + fromBucket
 	if out, err := st.run(t, strings.Fields(restore)...); err != nil || !strings.Contains(out, plain) {
@@ -199,9 +198,8 @@ func TestRecoverTakesEachArchiveThatTheStatusLists(t *testing.T) {
 		prepare func(*testEnv, *v1alpha2.EtcdSnapshotSchedule)
 	}{
 		"without its schedule": {uri, func(st *testEnv, s *v1alpha2.EtcdSnapshotSchedule) {
-			base := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{
-				Namespace: "default", Name: "base", Annotations: map[string]string{v1alpha2.AnnotationArchiveBase: "true"},
-			}}
+			base := &v1alpha2.EtcdSnapshot{
+				Namespace: "default", Name: "base", Annotations: map[string]string{v1alpha2.AnnotationArchiveBase: "true"}}
 			base.Spec.ClusterRef, base.Spec.Destination = s.Spec.ClusterRef, s.Spec.Destination
 			st.objects, s.Spec.Continuous = append(st.objects, base), nil
 		}},

@@ -6,17 +6,15 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
 func retainedPVC(name, cluster, uid string) *corev1.PersistentVolumeClaim {
-	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+	return &corev1.PersistentVolumeClaim{
 		Namespace: "default", Name: name,
 		Annotations: map[string]string{v1alpha2.AnnotationMemberID: "1", v1alpha2.AnnotationClaimName: name},
-		Labels:      map[string]string{v1alpha2.LabelCluster: cluster, v1alpha2.LabelClusterUID: uid, v1alpha2.LabelMember: name},
-	}}
+		Labels:      map[string]string{v1alpha2.LabelCluster: cluster, v1alpha2.LabelClusterUID: uid, v1alpha2.LabelMember: name}}
 }
 
 func TestRestoreChoosesRetainedVolumes(t *testing.T) {
@@ -43,7 +41,7 @@ func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 		left.Labels[v1alpha2.LabelSetAside] = v1alpha2.SetAsideRecovered
 		env.objects = append(env.objects, aside, left, retainedPVC("a", "old", "1"), retainedPVC("b", "old", "1"),
 			retainedPVC("c", "twice", "2"), retainedPVC("d", "twice", "3"),
-			&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "bare"}})
+			&corev1.PersistentVolumeClaim{Namespace: "default", Name: "bare"})
 		if got := fmt.Sprint(env.run(t, strings.Fields("restore "+args)...)); !strings.Contains(got, want) {
 			t.Errorf("%s: %q is missing in:\n%s", args, want, got)
 		}
@@ -101,12 +99,11 @@ func TestDoctorListsTheVolumesOfDeletedClusters(t *testing.T) {
 
 func TestDoctorDeletesNothingThatIsStillNeeded(t *testing.T) {
 	env := testEnv{state: demoState(3)}
-	restoring := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "restoring", UID: "9"}}
+	restoring := &v1alpha2.EtcdCluster{Namespace: "default", Name: "restoring", UID: "9"}
 	restoring.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Volumes: &[]string{"source"}}}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "etcd-0"}}
-	pod.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{
-		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "mounted"},
-	}}}
+	pod := &corev1.Pod{Namespace: "default", Name: "etcd-0"}
+	pod.Spec.Volumes = []corev1.Volume{{
+		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "mounted"}}}
 	env.objects = append(env.objects, restoring, pod, retainedPVC("source", "old", "1"), retainedPVC("mounted", "serving", "2"),
 		retainedPVC("first", "twice", "3"), retainedPVC("second", "twice", "4"), retainedPVC("previous", "demo", "5"),
 		retainedPVC("last", "gone", "6"))

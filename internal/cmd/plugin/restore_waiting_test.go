@@ -15,7 +15,7 @@ import (
 
 func TestRestoreGivesAWaitingClusterItsSnapshot(t *testing.T) {
 	for flags, decides := range map[string]bool{"": false, "--apply": true, "--version 3.7.3 --apply": true, "--in-place --apply": true} {
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "back", UID: "u2"}}
+		c := &v1alpha2.EtcdCluster{Namespace: "default", Name: "back", UID: "u2"}
 		c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Upload: &v1alpha2.SnapshotUpload{File: "old.db"}}}
 		c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: "ClusterFromBackup"}}
 		c.Status.WantedVersion = "3.7.4"
@@ -44,7 +44,7 @@ func TestRestoreGivesAWaitingClusterItsSnapshot(t *testing.T) {
 // An operator whose CRD has no restore.volumes knows only spec.bootstrap, and would wait forever beside a choice in JSON.
 func TestRestoreStartsAWaitingClusterOfAnOlderOperator(t *testing.T) {
 	for _, application := range []string{"", "shop"} {
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "back", UID: "u2"}}
+		c := &v1alpha2.EtcdCluster{Namespace: "default", Name: "back", UID: "u2"}
 		c.Annotations = map[string]string{"argocd.argoproj.io/tracking-id": application}
 		c.Status.WantedVersion = "3.7.4"
 		c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: "ClusterFromBackup"}}

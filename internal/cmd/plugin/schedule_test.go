@@ -22,7 +22,7 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 		o.Spec.Destination = store
 		return o
 	}
-	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "c"}}
+	pvc := &corev1.PersistentVolumeClaim{Namespace: "default", Name: "c"}
 	for args, tc := range map[string]struct {
 		objects []client.Object                               // that exist before the command
 		want    string                                        // in the output or the error
@@ -103,9 +103,8 @@ func TestStatusSaysWhenTheFirstSnapshotComes(t *testing.T) {
 		meta.SetStatusCondition(&s.Cluster.Status.Conditions, metav1.Condition{
 			Type: v1alpha2.ConditionAtRisk, Status: metav1.ConditionTrue, Reason: v1alpha2.ReasonRisksFound, Message: "NoBackup; ...",
 		})
-		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{
-			Namespace: "default", Name: "nightly", CreationTimestamp: metav1.NewTime(now.Add(-time.Minute)),
-		}}
+		schedule := &v1alpha2.EtcdSnapshotSchedule{
+			Namespace: "default", Name: "nightly", CreationTimestamp: metav1.NewTime(now.Add(-time.Minute))}
 		schedule.Spec.ClusterRef.Name, schedule.Spec.Schedule = "demo", "@every 30m"
 		tc.change(schedule)
 		out, err := testEnv{state: s, objects: []client.Object{schedule}}.run(t, "status", "demo")

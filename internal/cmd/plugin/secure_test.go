@@ -40,7 +40,7 @@ func securedState(t *testing.T, mutual bool) (*observe.State, pki.CA, []client.O
 		m.Object.Spec.TLS = &v1alpha2.EtcdMemberTLS{
 			ClientServerSecretRef: &corev1.LocalObjectReference{Name: resource.LeafName(m.Object.Name, resource.ClientPlane)}, ClientMTLS: mutual,
 		}
-		m.Pod.Spec.Volumes = []corev1.Volume{{Name: "client-tls", VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{}}}}
+		m.Pod.Spec.Volumes = []corev1.Volume{{Name: "client-tls", Projected: &corev1.ProjectedVolumeSource{}}}
 		if mutual {
 			trust := resource.TrustName(c.Name, resource.ClientPlane, bundle.Hash())
 			m.Object.Spec.TLS.ClientTrustRef = &corev1.LocalObjectReference{Name: trust}
@@ -165,7 +165,7 @@ func TestCertificateWithoutACommonNameIsRequestedByAnEmptyAnnotation(t *testing.
 func TestErrorsOfCertificateRequests(t *testing.T) {
 	ref := func(name string) *corev1.LocalObjectReference { return &corev1.LocalObjectReference{Name: name} }
 	auto := &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}
-	foreign := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-client-shop"}}
+	foreign := &corev1.Secret{Namespace: "default", Name: "demo-client-shop"}
 	for name, c := range map[string]struct {
 		tls    *v1alpha2.ClientTLS
 		change func(*testEnv)

@@ -25,8 +25,8 @@ var store = v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{
 // snapshotObject returns a snapshot in this phase that was created some time ago.
 func snapshotObject(name string, ago time.Duration, phase v1alpha2.SnapshotPhase) *v1alpha2.EtcdSnapshot {
 	o := &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, UID: "u", CreationTimestamp: metav1.NewTime(now.Add(-ago))},
-		Spec:       v1alpha2.EtcdSnapshotSpec{Destination: store, DeletionPolicy: v1alpha2.SnapshotRetain},
+		Namespace: "default", Name: name, UID: "u", CreationTimestamp: metav1.NewTime(now.Add(-ago)),
+		Spec: v1alpha2.EtcdSnapshotSpec{Destination: store, DeletionPolicy: v1alpha2.SnapshotRetain},
 	}
 	o.Spec.ClusterRef.Name = "demo"
 	o.Status.Phase = phase
@@ -87,7 +87,7 @@ func snapshotObjects() []client.Object {
 		o.Annotations = map[string]string{v1alpha2.AnnotationScheduledAt: o.CreationTimestamp.UTC().Format(time.RFC3339)}
 	}
 	schedule := &v1alpha2.EtcdSnapshotSchedule{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"},
+		Namespace: "default", Name: "nightly",
 		Spec: v1alpha2.EtcdSnapshotScheduleSpec{
 			Schedule: "0 2 * * *", TimeZone: "Europe/Berlin", Destination: store, Compression: v1alpha2.CompressionZstd,
 			Retention: &v1alpha2.SnapshotRetention{KeepLast: new(int32(7)), KeepFor: &metav1.Duration{Duration: 30 * 24 * time.Hour}},

@@ -70,7 +70,7 @@ func (s *leaseStore) LeaseUse(_ context.Context, id int64) (etcd.LeaseUse, error
 const revokedAt = 9
 
 func deletedKey(key string, lease, at int64) etcd.DeletedKey {
-	return etcd.DeletedKey{Event: etcd.Event{Key: []byte(key), Value: []byte("v"), Lease: lease, ModRevision: 7}, DeletedAt: at}
+	return etcd.DeletedKey{Key: []byte(key), Value: []byte("v"), Lease: lease, ModRevision: 7, DeletedAt: at}
 }
 
 func (s *leaseStore) RevokeLease(_ context.Context, id int64) (int64, error) {

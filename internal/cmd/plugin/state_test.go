@@ -38,11 +38,9 @@ func demoState(n int32) *observe.State { return namedState("demo", names[:n]) }
 func namedState(cluster string, members []string) *observe.State {
 	n := int32(len(members))
 	c := &v1alpha2.EtcdCluster{
-		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster"},
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: "default", Name: cluster, UID: "5f0c5c5e-8f0b-4a6c-9d8e-3b7a1c2d4e5f", Generation: 7,
-			CreationTimestamp: metav1.NewTime(now.Add(-24 * time.Hour)),
-		},
+		APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster",
+		Namespace: "default", Name: cluster, UID: "5f0c5c5e-8f0b-4a6c-9d8e-3b7a1c2d4e5f", Generation: 7,
+		CreationTimestamp: metav1.NewTime(now.Add(-24 * time.Hour)),
 		Spec: v1alpha2.EtcdClusterSpec{
 			Replicas: new(n), Version: "3.7.3", Storage: v1alpha2.StorageSpec{Size: apiresource.MustParse("1Gi")},
 			Options: &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(8 << 30))},
@@ -82,12 +80,11 @@ func addMember(s *observe.State, i int) {
 		Incarnation: &v1alpha2.MemberIncarnation{MemberID: observe.FormatID(id), VolumeUID: volume},
 		Grant:       &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, VolumeUID: volume},
 	}
-	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-		Namespace: o.Namespace, Name: resource.PVCName(o.Name), Labels: o.Labels, UID: types.UID(volume),
-	}}
+	pvc := &corev1.PersistentVolumeClaim{
+		Namespace: o.Namespace, Name: resource.PVCName(o.Name), Labels: o.Labels, UID: types.UID(volume)}
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: o.Name, Labels: o.Labels},
-		Spec:       corev1.PodSpec{NodeName: fmt.Sprintf("node-%c", 'a'+i), Containers: []corev1.Container{{Name: "etcd"}}},
+		Namespace: o.Namespace, Name: o.Name, Labels: o.Labels,
+		Spec: corev1.PodSpec{NodeName: fmt.Sprintf("node-%c", 'a'+i), Containers: []corev1.Container{{Name: "etcd"}}},
 		Status: corev1.PodStatus{
 			Phase:      corev1.PodRunning,
 			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},

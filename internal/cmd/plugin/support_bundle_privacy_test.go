@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -71,7 +70,7 @@ invalid proxy address me:swordfish@proxy.example`})
 
 func TestSupportBundleHasTheLogsOfAllPodsOfItsClusterOnly(t *testing.T) {
 	s := demoState(1)
-	snapshot := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"}}
+	snapshot := &v1alpha2.EtcdSnapshot{Namespace: "default", Name: "nightly"}
 	snapshot.Spec.ClusterRef.Name, snapshot.Spec.Destination.PVC = "demo", &v1alpha2.PVCLocation{ClaimName: "backups"}
 	job, err := resource.AgentJob(snapshot, resource.AgentIntent{Kind: task.Save})
 	kubetest.Must(t, err)
@@ -83,7 +82,7 @@ func TestSupportBundleHasTheLogsOfAllPodsOfItsClusterOnly(t *testing.T) {
 		"lookout":  resource.SplitBrainDetector(s.Cluster, snapshot.Spec.Destination, resource.AgentIntent{}).Labels,
 		"stranger": resource.StartupCheck(other, resource.StartupCheckIntent{}).Labels,
 	} {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, Labels: labels}}
+		pod := &corev1.Pod{Namespace: "default", Name: name, Labels: labels}
 		pod.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "first", RestartCount: 1}}
 		pods = append(pods, pod)
 	}

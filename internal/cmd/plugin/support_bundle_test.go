@@ -25,7 +25,7 @@ func TestSupportBundleHasNoSecrets(t *testing.T) {
 	annotations := map[string]string{
 		corev1.LastAppliedConfigAnnotation: password, "kapp.k14s.io/original": password, v1alpha2.AnnotationCommonName: "shop",
 	}
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-root", Annotations: annotations}}
+	secret := &corev1.Secret{Namespace: "default", Name: "demo-root", Annotations: annotations}
 	secret.Data = map[string][]byte{"password": []byte(password)}
 	web := metav1.ObjectMeta{Namespace: "default", Name: "web"}
 	webPod := &corev1.Pod{ObjectMeta: web, Spec: corev1.PodSpec{Containers: []corev1.Container{{
@@ -78,7 +78,7 @@ func TestSupportBundleHasNoValueOfAVariable(t *testing.T) {
 
 func TestSupportBundleHasTheLogOfTheArchiver(t *testing.T) {
 	s := demoState(3)
-	schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"}}
+	schedule := &v1alpha2.EtcdSnapshotSchedule{Namespace: "default", Name: "nightly"}
 	schedule.Spec.Destination.S3 = &v1alpha2.S3Location{Bucket: "etcd"}
 	archiver := resource.Archiver(schedule, s.Cluster, resource.AgentIntent{})
 	archiver.Name = "nightly-archiver"

@@ -31,7 +31,7 @@ func TestRestoreRefusesASnapshotThatTheStoreDoesNotGiveBack(t *testing.T) {
 	for _, reason := range []string{"SnapshotMissing", "SnapshotCold"} {
 		g, s := NewWithT(t), demoState(3)
 		publishStatus(s, time.Minute)
-		o := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: s.Cluster.Namespace, Name: "old"}}
+		o := &v1alpha2.EtcdSnapshot{Namespace: s.Cluster.Namespace, Name: "old"}
 		o.Spec.ClusterRef.Name, o.Spec.Destination.PVC = "demo", &v1alpha2.PVCLocation{ClaimName: "backups"}
 		o.Status = v1alpha2.EtcdSnapshotStatus{
 			Phase: v1alpha2.SnapshotComplete, Artifact: &v1alpha2.SnapshotArtifact{},

@@ -37,7 +37,7 @@ func statsLine(level, took, remote, method string, size int, content string) str
 }
 
 func clientPod(namespace, name string, age time.Duration, addresses ...string) *corev1.Pod {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, CreationTimestamp: metav1.NewTime(now.Add(-age))}}
+	pod := &corev1.Pod{Namespace: namespace, Name: name, CreationTimestamp: metav1.NewTime(now.Add(-age))}
 	pod.Spec.NodeName, pod.Status.HostIPs = "node-a", []corev1.HostIP{{IP: "192.0.2.1"}}
 	for _, address := range addresses {
 		pod.Status.PodIPs = append(pod.Status.PodIPs, corev1.PodIP{IP: address})

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"k8s.io/cli-runtime/pkg/genericiooptions"
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -47,8 +46,8 @@ func TestListsNameAnUnreadableObjectAndShowTheOthers(t *testing.T) {
 	} {
 		var out bytes.Buffer
 		cmd := Command(cli.NewSession(cli.Environment{
-			IOStreams: genericiooptions.IOStreams{In: strings.NewReader(""), Out: &out, ErrOut: &out},
-			Clock:     clocktesting.NewFakeClock(now), Getenv: func(string) string { return "" },
+			In: strings.NewReader(""), Out: &out, ErrOut: &out,
+			Clock: clocktesting.NewFakeClock(now), Getenv: func(string) string { return "" },
 		}))
 		cmd.SetArgs(append(strings.Fields(command), "--namespace=default", "--kubeconfig="+os.DevNull, "--server="+server.URL))
 		if err := cmd.ExecuteContext(t.Context()); !strings.Contains(out.String(), want) || !strings.Contains(out.String(), "sound") {

@@ -53,12 +53,12 @@ func (r *lenientReader) List(ctx context.Context, into client.ObjectList, opts .
 	}
 	for i := range members.Items {
 		if m := &members.Items[i]; m.Status.PVCName != "" {
-			pvc := corev1.PersistentVolumeClaim{}
-			pvc.Name = m.Status.PVCName
-			pvc.Namespace = m.Namespace
-			pvc.Labels = m.Labels
-			pvc.OwnerReferences = m.OwnerReferences
-			pvc.UID = types.UID(m.Status.VolumeUID)
+			pvc := corev1.PersistentVolumeClaim{
+				Name:            m.Status.PVCName,
+				Namespace:       m.Namespace,
+				Labels:          m.Labels,
+				OwnerReferences: m.OwnerReferences,
+				UID:             types.UID(m.Status.VolumeUID)}
 			pvcs.Items = append(pvcs.Items, pvc)
 		}
 	}

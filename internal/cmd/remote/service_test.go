@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
@@ -15,13 +14,13 @@ func TestTheNameOfAServiceLeadsToAReadyPod(t *testing.T) {
 	labels := map[string]string{"app": "s3"}
 	pod := func(name string, ready corev1.ConditionStatus) *corev1.Pod {
 		return &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: name, Labels: labels},
-			Spec:       corev1.PodSpec{Containers: []corev1.Container{{Ports: []corev1.ContainerPort{{Name: "api", ContainerPort: 9000}}}}},
-			Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}},
+			Namespace: "team", Name: name, Labels: labels,
+			Spec:   corev1.PodSpec{Containers: []corev1.Container{{Ports: []corev1.ContainerPort{{Name: "api", ContainerPort: 9000}}}}},
+			Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}},
 		}
 	}
 	kube := fake.NewClientBuilder().WithObjects(pod("a", corev1.ConditionFalse), pod("b", corev1.ConditionTrue), &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "s3"},
+		Namespace: "team", Name: "s3",
 		Spec: corev1.ServiceSpec{Selector: labels,
 			Ports: []corev1.ServicePort{{Port: 80, TargetPort: intstr.FromString("api")}, {Port: 443}}},
 	}).Build()

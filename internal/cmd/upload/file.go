@@ -42,7 +42,7 @@ func Describe(path string) (File, error) {
 		return File{}, fmt.Errorf("open the snapshot: %w", err)
 	}
 	defer func() { _ = file.Close() }()
-	f := File{Path: path, SnapshotUpload: v1alpha2.SnapshotUpload{File: filepath.Base(path), SizeBytes: info.Size()}}
+	f := File{Path: path, File: filepath.Base(path), SizeBytes: info.Size()}
 	whole := sha256.New()
 	if content := bufio.NewReader(io.TeeReader(file, whole)); unpack.IsPacked(content) {
 		f.DatabaseBytes, err = checkPacked(content)

@@ -20,7 +20,6 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"go.etcd.io/bbolt"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -131,7 +130,7 @@ func startReceiver(t *testing.T, expected upload.File, etcdVersion string) recei
 // newCluster returns a Kubernetes cluster with an EtcdCluster that waits for the file.
 func newCluster(t *testing.T, file upload.File, more ...client.Object) client.Client {
 	t.Helper()
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd", UID: "u"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "shop", Name: "etcd", UID: "u"}
 	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Upload: &file.SnapshotUpload}}
 	return kubetest.NewClient(append(more, c)...)
 }
@@ -139,7 +138,7 @@ func newCluster(t *testing.T, file upload.File, more ...client.Object) client.Cl
 // senderTo returns a sender to r. Its first connections, as many as broken says, fail in the middle of the upload.
 func senderTo(t *testing.T, r receiver, broken int32) upload.Sender {
 	t.Helper()
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-x", Labels: resource.MemberPodLabels("u")}}
+	pod := &corev1.Pod{Namespace: "shop", Name: "etcd-x", Labels: resource.MemberPodLabels("u")}
 	pod.Status.InitContainerStatuses = []corev1.ContainerStatus{{
 		Name: resource.FetchContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
 	}}

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
@@ -72,8 +71,8 @@ func TestPasswordsComeFromTheKeysThatTheSpecNames(t *testing.T) {
 	auth.RootPasswordKey, auth.Users[0].PasswordSecretRef.Name, auth.Users[0].PasswordKey = "etcd-root-password", "root", "typo"
 	w := newWorld(t, auth)
 	kubetest.Must(t, w.store.Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: "root"},
-		Data:       map[string][]byte{"etcd-root-password": []byte("r"), "app": []byte("a"), "username": []byte("x"), "password": []byte("x")},
+		Namespace: demo.Namespace, Name: "root",
+		Data: map[string][]byte{"etcd-root-password": []byte("r"), "app": []byte("a"), "username": []byte("x"), "password": []byte("x")},
 	}))
 	w.settle()
 	w.expectReady(v1alpha2.ReasonCredentialsMissing, "no value for the key typo")

@@ -30,7 +30,7 @@ func (r *Reconciler) Builder(mgr ctrl.Manager, workers int, metadata cache.Cache
 }
 
 func secretMetadata() *metav1.PartialObjectMetadata {
-	return &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}
+	return &metav1.PartialObjectMetadata{APIVersion: "v1", Kind: "Secret"}
 }
 
 // clustersReferencing returns the clusters for which a Secret is an input.

@@ -88,7 +88,7 @@ func (w *world) createCluster(auth *v1alpha2.AuthSpec) {
 		w.start(name)
 	}
 	cluster := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name, UID: "u1", CreationTimestamp: metav1.NewTime(noon)},
+		Namespace: demo.Namespace, Name: demo.Name, UID: "u1", CreationTimestamp: metav1.NewTime(noon),
 		Spec: v1alpha2.EtcdClusterSpec{Auth: auth, TLS: &v1alpha2.EtcdClusterTLS{
 			Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{ClientAuthentication: v1alpha2.ClientAuthenticationNone}},
 		}},
@@ -131,7 +131,7 @@ func (w *world) createMember(name string, id uint64) {
 
 // certificates returns the volumes of a member's Pod that serves clients over TLS.
 func certificates() []corev1.Volume {
-	return []corev1.Volume{{Name: "client-tls", VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{}}}}
+	return []corev1.Volume{{Name: "client-tls", Projected: &corev1.ProjectedVolumeSource{}}}
 }
 
 func (w *world) cluster() *v1alpha2.EtcdCluster {
@@ -151,7 +151,7 @@ func (w *world) changeSpec(change func(*v1alpha2.EtcdClusterSpec)) {
 // putSecret creates or replaces a Secret with a password, as a user would. An empty password deletes the Secret.
 func (w *world) putSecret(name, password string) {
 	w.t.Helper()
-	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: name}}
+	s := &corev1.Secret{Namespace: demo.Namespace, Name: name}
 	kubetest.Must(w.t, client.IgnoreNotFound(w.store.Delete(w.t.Context(), s)))
 	if s.Data = map[string][]byte{"password": []byte(password)}; password != "" {
 		w.secrets++

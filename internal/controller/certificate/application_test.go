@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -21,9 +20,8 @@ import (
 // of the cluster, and the operator writes the certificate into the same Secret.
 func (w *world) requestCertificate(name string, change func(*corev1.Secret)) {
 	w.t.Helper()
-	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
-		Namespace: demo.Namespace, Name: name, Labels: map[string]string{v1alpha2.LabelClientCertificateOf: demo.Name},
-	}}
+	s := &corev1.Secret{
+		Namespace: demo.Namespace, Name: name, Labels: map[string]string{v1alpha2.LabelClientCertificateOf: demo.Name}}
 	if change != nil {
 		change(s)
 	}

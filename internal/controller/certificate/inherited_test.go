@@ -210,7 +210,7 @@ func newInheritedCertManager(t *testing.T, tls v1alpha2.EtcdClusterTLS) *certMan
 	both := []cmv1.KeyUsage{cmv1.UsageServerAuth, cmv1.UsageClientAuth, cmv1.UsageDigitalSignature, cmv1.UsageKeyEncipherment}
 	wildcards := []string{"*.demo.ns.svc", "*.demo.ns.svc.cluster.local"}
 	create := func(name string, issuer v1alpha2.IssuerReference, usages []cmv1.KeyUsage, names ...string) {
-		c := &cmv1.Certificate{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: name}, Spec: cmv1.CertificateSpec{
+		c := &cmv1.Certificate{Namespace: demo.Namespace, Name: name, Spec: cmv1.CertificateSpec{
 			SecretName: name + "-tls", CommonName: name, DNSNames: names, Usages: usages,
 			IssuerRef:  cmmeta.IssuerReference{Name: issuer.Name, Kind: cmp.Or(issuer.Kind, "Issuer"), Group: "cert-manager.io"},
 			PrivateKey: &cmv1.CertificatePrivateKey{Algorithm: cmv1.RSAKeyAlgorithm, Size: 2048},
@@ -303,9 +303,8 @@ func TestInheritedPodFollowsTheUsersSecretUnlessItMountsTheMembersOwn(t *testing
 	for secret, want := range map[string]bool{"theirs-peer": true, "a-peer-tls": false} {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{Name: resource.EtcdContainer, Command: []string{"etcd"}}},
-			Volumes: []corev1.Volume{{Name: "tls-peer", VolumeSource: corev1.VolumeSource{
-				Secret: &corev1.SecretVolumeSource{SecretName: secret},
-			}}},
+			Volumes: []corev1.Volume{{Name: "tls-peer",
+				Secret: &corev1.SecretVolumeSource{SecretName: secret}}},
 		}}
 		if got := (&member{name: "a", pod: pod}).mountsSourceSecret(resource.PeerPlane); got != want {
 			t.Errorf("the Pod mounts %s: followsSource is %v, want %v", secret, got, want)

@@ -183,9 +183,8 @@ func (r *Reconciler) finishReconcile(
 	if kube.IsConflict(stepErr) {
 		return reconcile.Result{}, stepErr // the object has changed since it was read: decide again
 	}
-	var conflict *nameConflict
 	var problems []problem
-	if errors.As(stepErr, &conflict) {
+	if conflict, ok := errors.AsType[*nameConflict](stepErr); ok {
 		problems = []problem{conflict.problem()}
 		stepErr = nil
 		step = nil

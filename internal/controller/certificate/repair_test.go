@@ -354,7 +354,7 @@ func TestRejectedSecretIsReported(t *testing.T) {
 func TestSecretOfAnotherClusterIsANameConflict(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, autoTLS(90*day, 900*day))
-	other := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: "demo-peer", UID: "u2"}}
+	other := &v1alpha2.EtcdCluster{Namespace: demo.Namespace, Name: "demo-peer", UID: "u2"}
 	secret := resource.CertificateSecret(other, resource.CASecretName(other.Name, resource.ClientPlane), "")
 	kubetest.Must(t, w.store.Create(t.Context(), secret))
 	for range 20 {

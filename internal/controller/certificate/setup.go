@@ -5,7 +5,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -37,13 +36,13 @@ func (r *Reconciler) Builder(mgr ctrl.Manager, workers int, allSecrets cache.Cac
 
 // SecretMetadata returns the type for watching only the metadata of Secrets.
 func SecretMetadata() *metav1.PartialObjectMetadata {
-	return &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}
+	return &metav1.PartialObjectMetadata{APIVersion: "v1", Kind: "Secret"}
 }
 
 // clustersReferencing returns the clusters whose spec names a Secret, and the cluster from which the Secret requests a certificate.
 func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.PartialObjectMetadata) (requests []reconcile.Request) {
 	if name := secret.Labels[v1alpha2.LabelClientCertificateOf]; name != "" {
-		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: secret.Namespace, Name: name}})
+		requests = append(requests, reconcile.Request{Namespace: secret.Namespace, Name: name})
 	}
 	return append(requests, watch.ByReference(ctx, r.Client, secret, "certificates", referencedSecrets)...)
 }

@@ -34,9 +34,9 @@ func (w *world) inherit() {
 func (w *world) startInherited(name string) {
 	w.t.Helper()
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: name, UID: types.UID("inherited " + name)},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: resource.EtcdContainer, Command: []string{"etcd"}}}},
-		Status:     corev1.PodStatus{Phase: corev1.PodRunning},
+		Namespace: demo.Namespace, Name: name, UID: types.UID("inherited " + name),
+		Spec:   corev1.PodSpec{Containers: []corev1.Container{{Name: resource.EtcdContainer, Command: []string{"etcd"}}}},
+		Status: corev1.PodStatus{Phase: corev1.PodRunning},
 	}
 	p := &process{trusts: map[resource.Plane]pki.Bundle{}, shows: map[resource.Plane]pki.Material{}, mounts: map[resource.Plane]string{}}
 	etcd := &pod.Spec.Containers[0]
@@ -47,9 +47,10 @@ func (w *world) startInherited(name string) {
 		}
 		source := w.sourceSecret(kind)
 		p.mounts[kind] = source
-		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: "tls-" + string(kind), VolumeSource: corev1.VolumeSource{
+		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{
+			Name:   "tls-" + string(kind),
 			Secret: &corev1.SecretVolumeSource{SecretName: source},
-		}})
+		})
 		m, err := pki.ParsePair(source, w.secret(source).Data)
 		kubetest.Must(w.t, err)
 		if p.shows[kind] = m; mutual {

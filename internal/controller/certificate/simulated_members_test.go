@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -84,7 +83,7 @@ func (w *world) startPod(name string) {
 
 func (w *world) stopPod(name string) {
 	w.t.Helper()
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: name}}
+	pod := &corev1.Pod{Namespace: demo.Namespace, Name: name}
 	kubetest.Must(w.t, client.IgnoreNotFound(w.store.Delete(w.t.Context(), pod)))
 	delete(w.running, name)
 }

@@ -254,7 +254,7 @@ func TestNameConflictPreventsCertificateRequests(t *testing.T) {
 		t.Error("cert-manager would overwrite the Secret")
 	}
 	m.deleteSecret("demo-server-tls")
-	foreign := &cmv1.Certificate{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: "demo-server-tls"}}
+	foreign := &cmv1.Certificate{Namespace: demo.Namespace, Name: "demo-server-tls"}
 	kubetest.Must(t, m.store.Create(t.Context(), foreign))
 	for range 5 {
 		if _, err := m.pass(); err != nil {

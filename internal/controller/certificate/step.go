@@ -13,7 +13,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -354,7 +353,7 @@ func (p *plane) isBundleNeeded(hash string) bool {
 
 func deleteStep(o client.Object, kind string) *step {
 	return &step{description: fmt.Sprintf("delete %s %s", kind, o.GetName()), run: func(ctx context.Context, r *Reconciler) error {
-		unchanged := client.Preconditions{UID: ptr.To(o.GetUID()), ResourceVersion: ptr.To(o.GetResourceVersion())}
+		unchanged := client.Preconditions{UID: new(o.GetUID()), ResourceVersion: new(o.GetResourceVersion())}
 		if err := r.Client.Delete(ctx, o, unchanged); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("delete %s %s: %w", kind, o.GetName(), err)
 		}

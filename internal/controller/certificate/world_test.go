@@ -16,7 +16,6 @@ import (
 	cmv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -85,9 +84,9 @@ func newWorld(t *testing.T, tls v1alpha2.EtcdClusterTLS) *world {
 		ClientURL: observe.ClientURL, ClusterDomain: "cluster.local", Grace: DefaultGrace,
 	}
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name, UID: "u1"},
-		Spec:       v1alpha2.EtcdClusterSpec{Version: "3.6.16", TLS: tls.DeepCopy()},
-		Status:     v1alpha2.EtcdClusterStatus{LastOrdinal: 3},
+		Namespace: demo.Namespace, Name: demo.Name, UID: "u1",
+		Spec:   v1alpha2.EtcdClusterSpec{Version: "3.6.16", TLS: tls.DeepCopy()},
+		Status: v1alpha2.EtcdClusterStatus{LastOrdinal: 3},
 	}
 	for n := range int64(3) {
 		c.Status.InitialMembers = append(c.Status.InitialMembers, resource.MemberName(c.Name, c.UID, n+1))
@@ -241,7 +240,7 @@ func (w *world) memberNames() []string { return w.cluster().Status.InitialMember
 func (w *world) putSecret(name string, data map[string][]byte) {
 	w.t.Helper()
 	w.deleteSecret(name)
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: name}, Data: data}
+	secret := &corev1.Secret{Namespace: demo.Namespace, Name: name, Data: data}
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), secret))
 }
 

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -30,9 +29,8 @@ func (d *defragCounter) Defragment(context.Context) error {
 // the member must be defragmented only once.
 func TestMemberIsNotDefragmentedAgainAndAgainWhileNothingCanBeRecorded(t *testing.T) {
 	for allowed := range 4 {
-		member := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{
-			Namespace: demo.Namespace, Name: "demo-a", Annotations: map[string]string{v1alpha2.AnnotationDefrag: "tidy/uid"},
-		}}
+		member := &v1alpha2.EtcdMember{
+			Namespace: demo.Namespace, Name: "demo-a", Annotations: map[string]string{v1alpha2.AnnotationDefrag: "tidy/uid"}}
 		b := newTestReconciler(t, nil, []client.Object{member})
 		writes := 0
 		b.Client = kubetest.RefuseIf(b.live, func(r kubetest.Request) error {

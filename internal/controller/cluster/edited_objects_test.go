@@ -39,7 +39,7 @@ func TestAnEditedPVCLeadsToNoOtherNamespace(t *testing.T) {
 		pvc := resource.PVC(m)
 		pvc.UID, pvc.Annotations[v1alpha2.AnnotationUID], pvc.Annotations[v1alpha2.AnnotationMemberID] = "v1", "v1", "a1"
 		pvc.Annotations[v1alpha2.AnnotationDataDirectory], pvc.Annotations[v1alpha2.AnnotationHeadlessService] = "data", service
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: name}}
+		pod := &corev1.Pod{Namespace: c.Namespace, Name: name}
 		pod.Labels, pod.OwnerReferences = m.Labels, m.OwnerReferences
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{
 			{Name: resource.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
@@ -106,7 +106,7 @@ func TestAnEditedPodDoesNotChooseTheSuccessor(t *testing.T) {
 
 func TestAnEditedOrdinalDoesNotUseUpTheNumbers(t *testing.T) {
 	for text, want := range map[string]int64{"31536000": 31536000, "9223372036854775807": 0} {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{v1alpha2.LabelOrdinal: text}}}
+		pod := &corev1.Pod{Labels: map[string]string{v1alpha2.LabelOrdinal: text}}
 		if got := observe.Ordinal(pod); got != want {
 			t.Errorf("%s: %d", text, got)
 		}

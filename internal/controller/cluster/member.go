@@ -7,7 +7,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -77,7 +76,7 @@ func (r *Reconciler) restoreLabels(ctx context.Context, wanted *v1alpha2.EtcdMem
 }
 
 func (r *Reconciler) deleteMember(ctx context.Context, m *v1alpha2.EtcdMember) error {
-	err := r.Client.Delete(ctx, m, client.Preconditions{UID: ptr.To(m.UID), ResourceVersion: ptr.To(m.ResourceVersion)})
+	err := r.Client.Delete(ctx, m, client.Preconditions{UID: new(m.UID), ResourceVersion: new(m.ResourceVersion)})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete EtcdMember %s: %w", m.Name, err)
 	}
@@ -86,7 +85,7 @@ func (r *Reconciler) deleteMember(ctx context.Context, m *v1alpha2.EtcdMember) e
 
 // deleteCopy deletes a Pod or EtcdMember that a backup tool has recreated, unless it has changed since it was observed.
 func (r *Reconciler) deleteCopy(ctx context.Context, o client.Object) error {
-	err := r.Client.Delete(ctx, o, client.Preconditions{UID: ptr.To(o.GetUID()), ResourceVersion: ptr.To(o.GetResourceVersion())})
+	err := r.Client.Delete(ctx, o, client.Preconditions{UID: new(o.GetUID()), ResourceVersion: new(o.GetResourceVersion())})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete %s, a Pod or EtcdMember that was copied from a backup or an export: %w", o.GetName(), err)
 	}

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -38,15 +37,15 @@ func TestGivingUpAMoveDeletesTheRecordsOfEarlierAbandonedMoves(t *testing.T) {
 func TestCordoningANodeEnqueuesTheClustersOnIt(t *testing.T) {
 	pod := func(name, cluster, node string) client.Object {
 		return &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, Labels: map[string]string{v1alpha2.LabelCluster: cluster}},
-			Spec:       corev1.PodSpec{NodeName: node},
+			Namespace: "ns", Name: name, Labels: map[string]string{v1alpha2.LabelCluster: cluster},
+			Spec: corev1.PodSpec{NodeName: node},
 		}
 	}
 	b := newTestReconciler(t, nil, []client.Object{pod("a", "one", "n1"), pod("b", "two", "n2")})
-	open, cordoned := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1"}}, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1"}}
+	open, cordoned := &corev1.Node{Name: "n1"}, &corev1.Node{Name: "n1"}
 	cordoned.Spec.Unschedulable = true
 	got := b.clustersOnNode(t.Context(), cordoned)
-	if want := (reconcile.Request{NamespacedName: client.ObjectKey{Namespace: "ns", Name: "one"}}); len(got) != 1 || got[0] != want {
+	if want := (reconcile.Request{Namespace: "ns", Name: "one"}); len(got) != 1 || got[0] != want {
 		t.Errorf("enqueued %v, want %v", got, want)
 	}
 	if changed := cordonChanged(); !changed.Update(event.UpdateEvent{ObjectOld: open, ObjectNew: cordoned}) ||

@@ -27,7 +27,7 @@ func (f *laggingFleet) List(context.Context, client.ObjectList, ...client.ListOp
 func TestOneOfManyClustersWithTheSameScheduleTriesAPatch(t *testing.T) {
 	now := time.Unix(3600, 0)
 	due := patch.Cluster{
-		Record: patch.Record{NextRun: now}, Now: now, Enabled: true, Current: "3.6.14", Newest: "3.6.17",
+		NextRun: now, Now: now, Enabled: true, Current: "3.6.14", Newest: "3.6.17",
 		RunAfter: func(t time.Time) time.Time { return t.Truncate(time.Hour).Add(time.Hour) },
 	}
 	var fleet patchFleet

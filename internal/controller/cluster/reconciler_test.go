@@ -70,9 +70,7 @@ func (b *testReconciler) reconcileOnce(t *testing.T) reconcile.Result {
 
 func etcdCluster(change func(*v1alpha2.EtcdCluster)) *v1alpha2.EtcdCluster {
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: demo.Namespace, Name: demo.Name, UID: "u1", Generation: 1, CreationTimestamp: metav1.NewTime(noon.Add(-time.Minute)),
-		},
+		Namespace: demo.Namespace, Name: demo.Name, UID: "u1", Generation: 1, CreationTimestamp: metav1.NewTime(noon.Add(-time.Minute)),
 		Spec: v1alpha2.EtcdClusterSpec{Replicas: new(int32(3)), Version: "3.6.16"},
 	}
 	change(c)
@@ -93,7 +91,7 @@ func TestCachedStateIsConfirmedBeforeEachStep(t *testing.T) {
 			c.Annotations = map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled}
 		})},
 		"the Service exists and belongs to another owner": {
-			etcdCluster(unchanged), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name}},
+			etcdCluster(unchanged), &corev1.Service{Namespace: demo.Namespace, Name: demo.Name},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -185,7 +183,7 @@ func (h *eventCounter) Patch(ctx context.Context, o client.Object, p client.Patc
 func TestAStepThatCausesAnOutageGetsItsEventBeforeItsWrite(t *testing.T) {
 	for _, outage := range []bool{true, false} {
 		c := etcdCluster(unchanged)
-		m := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: "demo-a"}}
+		m := &v1alpha2.EtcdMember{Namespace: demo.Namespace, Name: "demo-a"}
 		b := newTestReconciler(t, nil, []client.Object{c, m})
 		state := &observe.State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*observe.Member{{Object: &v1alpha2.EtcdMember{}}}}
 		for _, o := range []client.Object{state.Cluster, state.Members[0].Object} {

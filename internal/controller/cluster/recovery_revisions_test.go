@@ -30,7 +30,7 @@ func TestARecoveryBeginsAtTheFloorUnlessTheClusterHasReachedIt(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.Recovery().Sources = []*observe.RecoverySource{{
-			DataSource: plan.DataSource{Name: "data-a", Kind: plan.OnVolume}, Restore: resource.RestoreMemberData("data-a", "data"),
+			Name: "data-a", Kind: plan.OnVolume, Restore: resource.RestoreMemberData("data-a", "data"),
 		}}
 		if err := r.createSuccessorPod(t.Context(), s, "data-a"); err != nil {
 			t.Fatal(err)

@@ -33,7 +33,7 @@ func TestARecoveryThatStartsOverBeginsAtHigherRevisions(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.Recovery().Sources = []*observe.RecoverySource{{
-				DataSource: plan.DataSource{Name: "data-a", Kind: plan.OnVolume}, Restore: resource.RestoreMemberData("data-a", "data"),
+				Name: "data-a", Kind: plan.OnVolume, Restore: resource.RestoreMemberData("data-a", "data"),
 			}}
 			if err := r.applyStep(t.Context(), s, plan.Cluster{}, step); err != nil {
 				t.Fatal(err)

@@ -68,8 +68,8 @@ func (f *fleet) record(i int, reason string) {
 func healthyVoters(n int) plan.Cluster {
 	c := plan.Cluster{Want: n, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true, MaxReplacementsPerHour: 5}
 	for i := range n {
-		m := plan.Member{Name: fmt.Sprint("m", i), ID: uint64(i + 1), Role: plan.Voter, Health: plan.Serves, Ready: true}
-		m.Membership = plan.Membership{Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true}
+		m := plan.Member{Name: fmt.Sprint("m", i), ID: uint64(i + 1), Role: plan.Voter, Health: plan.Serves, Ready: true,
+			Membership: plan.Membership{Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true}}
 		m.UpFor, m.Quota, m.HasLastGoodTemplate = time.Hour, 1000, true
 		c.Members = append(c.Members, m)
 	}

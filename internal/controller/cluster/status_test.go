@@ -22,7 +22,7 @@ var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 func voter(name string) plan.Member {
 	return plan.Member{
 		Name: name, ID: 1, Role: plan.Voter, Health: plan.Serves, Ready: true,
-		Membership: plan.Membership{Admitted: true, Recorded: true, RecordedVoter: true},
+		Admitted: true, Recorded: true, RecordedVoter: true,
 	}
 }
 
@@ -42,7 +42,7 @@ func with(c plan.Cluster, change func(*plan.Cluster)) plan.Cluster {
 
 // statusOf returns the status of c, as the reconciler builds it.
 func statusOf(c plan.Cluster) v1alpha2.EtcdClusterStatus {
-	s := &observe.State{Cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo", Generation: 2}}}
+	s := &observe.State{Cluster: &v1alpha2.EtcdCluster{Name: "demo", Generation: 2}}
 	return buildStatus(s, c, plan.Next(c), noon)
 }
 
@@ -69,7 +69,7 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 		},
 		"a forming cluster is in progress": {
 			plan.Cluster{Want: 3, InitialMembers: []string{"a"},
-				Members: []plan.Member{{Name: "a", Membership: plan.Membership{InitialMember: true}}}},
+				Members: []plan.Member{{Name: "a", InitialMember: true}}},
 			status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionFalse,
 		},
 		"a cluster without quorum is in progress, because it may recover by itself": {
@@ -100,7 +100,7 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			st := statusOf(tc.observed)
 			object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha2.EtcdCluster{
-				ObjectMeta: metav1.ObjectMeta{Name: "demo", Generation: 2}, Status: st,
+				Name: "demo", Generation: 2, Status: st,
 			})
 			if err != nil {
 				t.Fatal(err)

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -81,7 +80,7 @@ func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step pl
 }
 
 func (r *Reconciler) deleteVolume(ctx context.Context, pvc *corev1.PersistentVolumeClaim) error {
-	unchanged := client.Preconditions{UID: ptr.To(pvc.UID), ResourceVersion: ptr.To(pvc.ResourceVersion)}
+	unchanged := client.Preconditions{UID: new(pvc.UID), ResourceVersion: new(pvc.ResourceVersion)}
 	if err := r.Client.Delete(ctx, pvc, unchanged); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("delete volume %s: %w", pvc.Name, err)
 	}

@@ -36,8 +36,8 @@ func newWorld(t *testing.T, change func(*v1alpha2.EtcdCluster)) *world {
 	counted := w.writes.Client(w.store)
 	w.Reconciler = &Reconciler{Client: counted, APIReader: w.store, Recorder: w.recorder}
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name, UID: "u1"},
-		Status:     v1alpha2.EtcdClusterStatus{ClusterID: "c1"},
+		Namespace: demo.Namespace, Name: demo.Name, UID: "u1",
+		Status: v1alpha2.EtcdClusterStatus{ClusterID: "c1"},
 	}
 	if change != nil {
 		change(c)
@@ -51,9 +51,9 @@ func newWorld(t *testing.T, change func(*v1alpha2.EtcdCluster)) *world {
 func (w *world) addVoter(name string, tls *v1alpha2.EtcdMemberTLS) {
 	w.t.Helper()
 	m := &v1alpha2.EtcdMember{
-		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: name, Labels: resource.Labels(demo.Name, "u1", "member")},
-		Spec:       v1alpha2.EtcdMemberSpec{ClusterName: demo.Name, TLS: tls},
-		Status:     v1alpha2.EtcdMemberStatus{IsVoter: true},
+		Namespace: demo.Namespace, Name: name, Labels: resource.Labels(demo.Name, "u1", "member"),
+		Spec:   v1alpha2.EtcdMemberSpec{ClusterName: demo.Name, TLS: tls},
+		Status: v1alpha2.EtcdMemberStatus{IsVoter: true},
 	}
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), m))
 }
@@ -137,7 +137,7 @@ func TestNoConfigMapBeforeTheClusterHasFormed(t *testing.T) {
 
 func TestDeletedClusterGetsNoConfigMap(t *testing.T) {
 	w := newWorld(t, func(c *v1alpha2.EtcdCluster) { c.Finalizers = []string{"example.org/slow"} })
-	kubetest.Must(t, w.store.Delete(t.Context(), &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}}))
+	kubetest.Must(t, w.store.Delete(t.Context(), &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo"}))
 	w.settle()
 	if w.connection() != nil {
 		t.Error("there is a ConfigMap")
@@ -157,8 +157,8 @@ func TestNameConflictIsReported(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, nil)
 			theirs := &corev1.ConfigMap{
-				ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-connection", Labels: map[string]string{"app": "shop"}},
-				Data:       map[string]string{"endpoints": "theirs"},
+				Namespace: "ns", Name: "demo-connection", Labels: map[string]string{"app": "shop"},
+				Data: map[string]string{"endpoints": "theirs"},
 			}
 			if c.ownerUID != "" {
 				theirs.Labels = resource.Labels("demo", types.UID(c.ownerUID), "cluster")
@@ -187,8 +187,8 @@ func TestNameConflictIsReported(t *testing.T) {
 func TestConfigMapFromABackupIsTakenOver(t *testing.T) {
 	w := newWorld(t, nil)
 	kubetest.Must(t, w.store.Create(t.Context(), &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-connection", Labels: resource.Labels("demo", "u0", "cluster")},
-		Data:       map[string]string{"endpoints": "former", "ca.crt": "former"},
+		Namespace: "ns", Name: "demo-connection", Labels: resource.Labels("demo", "u0", "cluster"),
+		Data: map[string]string{"endpoints": "former", "ca.crt": "former"},
 	}))
 	w.settle()
 	w.expectValue("endpoints", oneMember)
@@ -204,7 +204,7 @@ func TestCAsAreWrittenOnceAndThenLeftToTheCertificateController(t *testing.T) {
 		c.Status.TLS = &v1alpha2.TLSStatus{Client: &v1alpha2.PlaneTLSStatus{Bundle: "h1"}}
 	})
 	trust := func(hash, text string) {
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u1"}}
+		c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "u1"}
 		kubetest.Must(t, w.store.Create(t.Context(), resource.TrustConfigMap(c, resource.ClientPlane, hash, text)))
 	}
 	trust("h1", "old")

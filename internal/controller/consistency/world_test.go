@@ -81,8 +81,8 @@ func newWorld(t *testing.T, initialMembers ...string) *world {
 		w.start(name)
 	}
 	cluster := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: demo.Name, UID: "u1", CreationTimestamp: metav1.NewTime(noon)},
-		Spec:       v1alpha2.EtcdClusterSpec{Replicas: new(int32(len(initialMembers)))},
+		Namespace: demo.Namespace, Name: demo.Name, UID: "u1", CreationTimestamp: metav1.NewTime(noon),
+		Spec: v1alpha2.EtcdClusterSpec{Replicas: new(int32(len(initialMembers)))},
 		Status: v1alpha2.EtcdClusterStatus{
 			ClusterID: observe.FormatID(etcdfake.ClusterID(slices.Collect(maps.Values(ids))...)), InitialMembers: initialMembers,
 		},

@@ -8,7 +8,6 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -21,7 +20,7 @@ import (
 // data: while an EtcdCluster exists, or an EtcdSnapshot with deletionPolicy Delete.
 func TestThePolicyExistsWhileItProtectsData(t *testing.T) {
 	scheme := kubetest.NewScheme()
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "db"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "prod", Name: "db"}
 	api := fake.NewClientBuilder().WithScheme(scheme).Build()
 	r := &Reconciler{Client: api}
 	checkPolicy := func(exists bool) {
@@ -43,7 +42,7 @@ func TestThePolicyExistsWhileItProtectsData(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkPolicy(true)
-	last := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "last"}}
+	last := &v1alpha2.EtcdSnapshot{Namespace: "prod", Name: "last"}
 	last.Spec.DeletionPolicy = v1alpha2.SnapshotDelete
 	if err := errors.Join(api.Create(t.Context(), last), api.Delete(t.Context(), c)); err != nil {
 		t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -70,7 +69,7 @@ func (r *Reconciler) deleteExpired(ctx context.Context, etcdDefrag *v1alpha2.Etc
 	if left := ended.Add(keep).Sub(r.Now()); left > 0 {
 		return reconcile.Result{RequeueAfter: left}, nil
 	}
-	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Delete(ctx, etcdDefrag, client.Preconditions{UID: ptr.To(etcdDefrag.UID)}))
+	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Delete(ctx, etcdDefrag, client.Preconditions{UID: new(etcdDefrag.UID)}))
 }
 
 // advance takes the next step, and returns the requeue delay.

@@ -98,7 +98,7 @@ func (r *PolicyReconciler) advance(
 	}
 	if len(finished) > limit {
 		oldest := &finished[0]
-		err := client.IgnoreNotFound(r.Client.Delete(ctx, oldest, client.Preconditions{UID: ptr.To(oldest.UID)}))
+		err := client.IgnoreNotFound(r.Client.Delete(ctx, oldest, client.Preconditions{UID: new(oldest.UID)}))
 		return progress.CacheDelay, err
 	}
 	ready, next, err := r.runIfDue(ctx, policy, lastFailed)
@@ -181,11 +181,9 @@ func (r *PolicyReconciler) stateOf(policy *v1alpha2.EtcdDefragPolicy) (state def
 func buildDefrag(policy *v1alpha2.EtcdDefragPolicy, due time.Time) *v1alpha2.EtcdDefrag {
 	spec := policy.Spec.DeepCopy()
 	return &v1alpha2.EtcdDefrag{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: policy.Namespace, Name: policy.Name + "-" + due.UTC().Format("20060102-150405"),
-			Labels:          map[string]string{v1alpha2.LabelDefragPolicy: policy.Name},
-			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(policy, v1alpha2.GroupVersion.WithKind(policyKind))},
-		},
-		Spec: v1alpha2.EtcdDefragSpec{ClusterRef: spec.ClusterRef, Rule: spec.Rule, TTLSecondsAfterFinished: spec.TTLSecondsAfterFinished},
+		Namespace: policy.Namespace, Name: policy.Name + "-" + due.UTC().Format("20060102-150405"),
+		Labels:          map[string]string{v1alpha2.LabelDefragPolicy: policy.Name},
+		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(policy, v1alpha2.GroupVersion.WithKind(policyKind))},
+		Spec:            v1alpha2.EtcdDefragSpec{ClusterRef: spec.ClusterRef, Rule: spec.Rule, TTLSecondsAfterFinished: spec.TTLSecondsAfterFinished},
 	}
 }

@@ -38,8 +38,8 @@ func newWorld(t *testing.T, policy v1alpha2.EtcdDefragPolicySpec) *world {
 	t.Helper()
 	policy.ClusterRef.Name = "demo"
 	o := &v1alpha2.EtcdDefragPolicy{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "tidy", UID: "u", CreationTimestamp: metav1.NewTime(two.Add(-time.Hour))},
-		Spec:       policy,
+		Namespace: "ns", Name: "tidy", UID: "u", CreationTimestamp: metav1.NewTime(two.Add(-time.Hour)),
+		Spec: policy,
 	}
 	w := &world{t: t, now: two, cluster: plan.Cluster{Want: 1, ClusterID: 1, HasMemberList: true,
 		Members: []plan.Member{{Name: "a", Health: plan.Serves}}}}
@@ -151,7 +151,7 @@ func TestDefragsOfAClusterRunOneAfterTheOther(t *testing.T) {
 	recorder := events.NewFakeRecorder(10)
 	r := &Reconciler{Client: w.store, ObserveCluster: w.observe, Recorder: recorder, Now: func() time.Time { return w.now }}
 	for _, name := range []string{"first", "second"} {
-		o := &v1alpha2.EtcdDefrag{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(name)}}
+		o := &v1alpha2.EtcdDefrag{Namespace: "ns", Name: name, UID: types.UID(name)}
 		o.Spec.ClusterRef.Name, o.Spec.TTLSecondsAfterFinished = "demo", new(int32(60))
 		kubetest.Must(t, w.store.Create(t.Context(), o))
 	}

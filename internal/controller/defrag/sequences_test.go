@@ -62,7 +62,7 @@ func TestPolicyDoesNotDeleteAgainAndAgain(t *testing.T) {
 	r := &PolicyReconciler{Client: w.store, ObserveCluster: w.observe, Now: func() time.Time { return w.now }}
 	began := w.now
 	for range 100 {
-		result, err := r.Reconcile(t.Context(), reconcile.Request{NamespacedName: types.NamespacedName{Namespace: "ns", Name: "tidy"}})
+		result, err := r.Reconcile(t.Context(), reconcile.Request{Namespace: "ns", Name: "tidy"})
 		if err != nil {
 			t.Fatal(err)
 		}

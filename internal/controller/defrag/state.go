@@ -94,10 +94,9 @@ func progressOf(record *v1alpha2.MemberDefragmentation, request string) defrag.P
 	if record == nil || record.Request != request {
 		return defrag.Progress{}
 	}
-	return defrag.Progress{Begun: record.StartedAt != nil, Result: defrag.Result{
+	return defrag.Progress{Begun: record.StartedAt != nil,
 		Reason: record.Reason, Message: record.Message, SizeBefore: record.DBSizeBefore, SizeAfter: record.DBSizeAfter,
-		Finished: ptr.Deref(record.FinishedAt, metav1.Time{}).Time,
-	}}
+		Finished: ptr.Deref(record.FinishedAt, metav1.Time{}).Time}
 }
 
 // readObstacles reads what may block the next member. Errors are ignored, because only the status message needs the result.

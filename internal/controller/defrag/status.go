@@ -92,9 +92,7 @@ func memberStatusOf(t defrag.MemberRun) v1alpha2.MemberDefragStatus {
 func memberRunOf(m v1alpha2.MemberDefragStatus) defrag.MemberRun {
 	return defrag.MemberRun{
 		Member: m.Name, Leader: m.Role == roleLeader, Outcome: defrag.Outcome(m.Outcome),
-		Result: defrag.Result{
-			Reason: m.Reason, Message: m.Message, SizeBefore: m.DBSizeBefore, SizeAfter: m.DBSizeAfter,
-			Finished: ptr.Deref(m.FinishedAt, metav1.Time{}).Time,
-		},
+		Reason: m.Reason, Message: m.Message, SizeBefore: m.DBSizeBefore, SizeAfter: m.DBSizeAfter,
+		Finished: ptr.Deref(m.FinishedAt, metav1.Time{}).Time,
 	}
 }

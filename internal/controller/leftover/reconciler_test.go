@@ -59,7 +59,7 @@ func TestOnlyWhatLeadsToTheOriginalIsDeleted(t *testing.T) {
 		}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "original"}}
+			c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "original"}
 			all := objectsOf(t, c)
 			resource.RecordUID(c, c.UID)
 			c.UID = "copy"

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -24,8 +23,8 @@ func newRecreatedMember(t *testing.T) *world {
 	m := w.member()
 	w.removeObject(m)
 	again := &v1alpha2.EtcdMember{
-		ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: m.Name, Labels: m.Labels, OwnerReferences: m.OwnerReferences},
-		Spec:       *m.Spec.DeepCopy(),
+		Namespace: m.Namespace, Name: m.Name, Labels: m.Labels, OwnerReferences: m.OwnerReferences,
+		Spec: *m.Spec.DeepCopy(),
 	}
 	again.Spec.Bootstrap, again.Spec.InitialCluster = false, m.Name+"="+m.Spec.PeerURL
 	if err := w.api.Create(t.Context(), again); err != nil {

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -21,10 +20,9 @@ func newTLSMember(t *testing.T) *world {
 
 // certificate returns the Secret with the member's certificate for clients, annotated with this serial number.
 func (w *world) certificate(serial string) *corev1.Secret {
-	return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
+	return &corev1.Secret{
 		Namespace: w.key.Namespace, Name: resource.LeafName(w.key.Name, resource.ClientPlane),
-		Annotations: map[string]string{v1alpha2.AnnotationCertificate: serial},
-	}}
+		Annotations: map[string]string{v1alpha2.AnnotationCertificate: serial}}
 }
 
 func TestAPodWaitsForItsCertificateAndIsAnnotatedWithTheCurrentSerialNumber(t *testing.T) {

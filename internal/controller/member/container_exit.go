@@ -36,10 +36,9 @@ func exitFailure(c corev1.ContainerStatus) *finding {
 	if reason == "" {
 		return nil
 	}
-	f := &finding{MemberFailure: v1alpha2.MemberFailure{
+	f := &finding{
 		Reason: reason, Message: message, ExitCode: &last.ExitCode, Times: 1, Proven: isConclusive(last.Message, reason), RestartCount: restarts,
-		EmptyVolumeUID: emptyVolume(last),
-	}}
+		EmptyVolumeUID: emptyVolume(last)}
 	if previous != nil {
 		previousReason, _ := classifyExit(c.Name, previous)
 		f.previousDiffers = previousReason != reason || resource.IsRequestedExit(previous)

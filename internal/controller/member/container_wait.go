@@ -69,9 +69,8 @@ func sidecarFailure(all []corev1.ContainerStatus) *finding {
 			why = fmt.Sprintf("the container %s exits with code %d", c.Name, end.ExitCode)
 		}
 		if why != "" {
-			return &finding{MemberFailure: v1alpha2.MemberFailure{
-				Reason: v1alpha2.FailureSidecarFailing, Message: "a container that the operator did not add to the Pod is not ready: " + why,
-			}}
+			return &finding{
+				Reason: v1alpha2.FailureSidecarFailing, Message: "a container that the operator did not add to the Pod is not ready: " + why}
 		}
 	}
 	return nil

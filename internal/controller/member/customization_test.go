@@ -17,7 +17,7 @@ func TestAPodGetsTheImageOfItsMemberOnlyIfThatIsAllowedOrRecorded(t *testing.T) 
 	}{{true, "", "own"}, {false, "", "default"}, {false, "own", "own"}, {false, "former", "former"}} {
 		w := newWorld(t, func(c *v1alpha2.EtcdCluster) {
 			c.Spec.ImageRepository = "own"
-			c.Status.Template = &v1alpha2.MemberTemplate{Customization: v1alpha2.Customization{ImageRepository: tc.recorded}}
+			c.Status.Template = &v1alpha2.MemberTemplate{ImageRepository: tc.recorded}
 		})
 		w.r.AllowCustomization, w.r.EtcdRepository = tc.allowed, "default"
 		w.settle()

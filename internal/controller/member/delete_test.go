@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -18,7 +17,7 @@ func TestAPodThatHasChangedIsDeletedOnlyIfItsMemberIsRemovedOrPaused(t *testing.
 		"removed": {Removal: &v1alpha2.MemberRemoval{Confirmed: true}},
 		"paused":  {Dormant: true},
 	} {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "a", ResourceVersion: "2"}}
+		pod := &corev1.Pod{Name: "a", ResourceVersion: "2"}
 		r := &Reconciler{Client: kubetest.NewClientBuilder().WithObjects(pod.DeepCopy()).Build(), Recorder: events.NewFakeRecorder(1)}
 		pod.ResourceVersion = "1"
 		err := r.deleteObject(t.Context(), &v1alpha2.EtcdMember{Spec: spec}, pod, provision.Decision{})

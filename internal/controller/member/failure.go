@@ -22,11 +22,11 @@ import (
 func (s *memberState) findFailure(next provision.Decision) *finding {
 	switch {
 	case next.Failure != "":
-		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: next.Failure, Message: next.Message}}
+		return &finding{Reason: next.Failure, Message: next.Message}
 	case s.podRefusal != "":
-		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: v1alpha2.FailurePodRefused, Message: s.podRefusal}}
+		return &finding{Reason: v1alpha2.FailurePodRefused, Message: s.podRefusal}
 	case s.webhookProblem != "":
-		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: v1alpha2.FailureWebhookUnavailable, Message: s.webhookProblem}}
+		return &finding{Reason: v1alpha2.FailureWebhookUnavailable, Message: s.webhookProblem}
 	}
 	f := s.blameCustomization(podFailure(s.pod))
 	if node := s.nodeFailure(); node != nil && !requiresReplacement(f) {
@@ -117,7 +117,7 @@ func podFailure(pod *corev1.Pod) *finding {
 		return nil
 	}
 	if c := unscheduledCondition(pod); c != nil {
-		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: v1alpha2.FailureUnschedulable, Message: c.Message}}
+		return &finding{Reason: v1alpha2.FailureUnschedulable, Message: c.Message}
 	}
 	all := slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses)
 	for _, c := range all {
@@ -161,7 +161,7 @@ func containerFailure(c corev1.ContainerStatus) *finding {
 	reason, message := waitingFailure(c)
 	switch {
 	case reason == v1alpha2.FailureImage, reason != "" && !isFetchContainer(c):
-		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: reason, Message: message}}
+		return &finding{Reason: reason, Message: message}
 	case isFetchContainer(c):
 		return fetchFailure(c)
 	}

@@ -113,7 +113,7 @@ func TestTheFailureOfAMemberIsDerivedFromTheStatusOfItsPod(t *testing.T) {
 		}
 	}
 	stopping := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now())}, Status: status(exited(42, dataLostOutput), noState, 1),
+		DeletionTimestamp: new(metav1.Now()), Status: status(exited(42, dataLostOutput), noState, 1),
 	}
 	if podFailure(stopping) != nil {
 		t.Error("a Pod that is being deleted counts as failed")

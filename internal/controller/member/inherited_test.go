@@ -25,8 +25,10 @@ func newInheritedWorld(t *testing.T, medium v1alpha2.StorageMedium) *world {
 		}
 	}
 	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: meta("data-" + w.key.Name)}
-	data := corev1.Volume{Name: "data"}
-	data.EmptyDir = &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMediumMemory}
+	data := corev1.Volume{
+		Name:     "data",
+		EmptyDir: &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMediumMemory},
+	}
 	if medium != v1alpha2.StorageMediumMemory {
 		c := &v1alpha2.EtcdCluster{}
 		w.get(c, "db")

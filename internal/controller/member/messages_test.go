@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -22,7 +21,7 @@ func (w *world) reportFailedMount(pod types.UID) {
 	events := kubetest.NewClientBuilder().WithIndex(&corev1.Event{}, "involvedObject.uid", func(o client.Object) []string {
 		return []string{string(o.(*corev1.Event).InvolvedObject.UID)}
 	}).WithObjects(&corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{Namespace: w.key.Namespace, Name: "mount"},
+		Namespace: w.key.Namespace, Name: "mount",
 		InvolvedObject: corev1.ObjectReference{Name: w.key.Name, UID: pod}, Reason: "FailedMount", Message: "the disk is busy",
 	}).Build()
 	w.r.APIReader = interceptor.NewClient(w.api, interceptor.Funcs{

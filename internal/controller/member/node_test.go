@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 
@@ -17,9 +16,9 @@ import (
 )
 
 func node(name string, ready bool, taints ...string) *corev1.Node {
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{
+	n := &corev1.Node{Name: name, Labels: map[string]string{
 		corev1.LabelHostname: name + ".example", corev1.LabelTopologyZone: "z", "storage.example/node": name,
-	}}}
+	}}
 	n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}
 	if ready {
 		n.Status.Conditions[0].Status = corev1.ConditionTrue
@@ -65,7 +64,7 @@ func newScheduledMember(t *testing.T, affinity *corev1.VolumeNodeAffinity, chang
 	w.settle()
 	for _, o := range []client.Object{
 		node("n1", true), node("n2", true),
-		&corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pv"}, Spec: corev1.PersistentVolumeSpec{NodeAffinity: affinity}},
+		&corev1.PersistentVolume{Name: "pv", Spec: corev1.PersistentVolumeSpec{NodeAffinity: affinity}},
 	} {
 		if err := w.api.Create(t.Context(), o); err != nil {
 			t.Fatal(err)

@@ -4,8 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -14,7 +12,7 @@ import (
 // Members that were migrated from the operator of operator.etcd.io keep peer URLs that end with the cluster domain (cluster.local).
 // etcd looks up exactly that name, so /etc/hosts must contain it: DNS may not resolve it for half a minute after a member restarts.
 func TestAddressesOfPeersHaveTheNamesThatEtcdLooksFor(t *testing.T) {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd", UID: "u"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "shop", Name: "etcd", UID: "u"}
 	member := func(name string) *v1alpha2.EtcdMember {
 		m := resource.Member(c, resource.MemberIntent{Ordinal: 1})
 		m.Name, m.Spec.PeerURL = name, "http://"+name+".etcd.shop.svc.cluster.local:2380"

@@ -309,7 +309,7 @@ func TestNothingIsCreatedWithoutAnEnabledCluster(t *testing.T) {
 		"deleted": func(w *world, c *v1alpha2.EtcdCluster) { w.removeObject(c) },
 		"replaced by another cluster of the same name": func(w *world, c *v1alpha2.EtcdCluster) {
 			w.removeObject(c)
-			recreated := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: c.Name}, Spec: c.Spec}
+			recreated := &v1alpha2.EtcdCluster{Namespace: c.Namespace, Name: c.Name, Spec: c.Spec}
 			if err := w.api.Create(w.t.Context(), recreated); err != nil {
 				w.t.Fatal(err)
 			}

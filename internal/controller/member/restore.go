@@ -110,7 +110,7 @@ func (s *memberState) accessHint() string {
 }
 
 func restoreFailure(reason, message string) *finding {
-	return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: reason, Message: message}}
+	return &finding{Reason: reason, Message: message}
 }
 
 // fetchHints say what users can do about each reason of a failed fetch. They are appended to the message of the failure.

@@ -35,7 +35,7 @@ func newRestoringMember(t *testing.T, change func(*v1alpha2.EtcdCluster)) *world
 }
 
 func credentials(w *world, keys ...string) *corev1.Secret {
-	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: w.key.Namespace, Name: "s3"}, Data: map[string][]byte{}}
+	s := &corev1.Secret{Namespace: w.key.Namespace, Name: "s3", Data: map[string][]byte{}}
 	for _, key := range keys {
 		s.Data[key] = []byte("x")
 	}

@@ -12,7 +12,6 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -53,7 +52,7 @@ func faultsAt(n int) []kubetest.Writes {
 func newWorld(t *testing.T, change func(*v1alpha2.EtcdCluster)) *world {
 	t.Helper()
 	c := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "db", UID: "cluster-uid"},
+		Namespace: "prod", Name: "db", UID: "cluster-uid",
 		Spec: v1alpha2.EtcdClusterSpec{
 			Version: "3.6.16", Storage: v1alpha2.StorageSpec{Size: apiresource.MustParse("1Gi")},
 		},

@@ -7,7 +7,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/yaml"
@@ -49,7 +48,7 @@ func (w *world) message() string {
 }
 
 func policyOf(t *testing.T, spec string) *networkingv1.NetworkPolicy {
-	p := &networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: "theirs"}}
+	p := &networkingv1.NetworkPolicy{Namespace: key.Namespace, Name: "theirs"}
 	kubetest.Must(t, yaml.UnmarshalStrict([]byte("{"+spec+"}"), &p.Spec))
 	return p
 }
@@ -155,9 +154,8 @@ func TestMembersAlwaysHaveAPolicyWhileTheSpecChanges(t *testing.T) {
 }
 
 func TestDefaultPolicyStaysUntilEveryMemberRequiresCertificates(t *testing.T) {
-	m := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{
-		Namespace: key.Namespace, Name: "db-1", Labels: map[string]string{v1alpha2.LabelCluster: "db"},
-	}}
+	m := &v1alpha2.EtcdMember{
+		Namespace: key.Namespace, Name: "db-1", Labels: map[string]string{v1alpha2.LabelCluster: "db"}}
 	pod := resource.Pod(m, resource.PodIntent{})
 	pod.Labels = m.Labels
 	w := newDefaultWorld(t, `{}`, m)

@@ -29,7 +29,7 @@ type world struct {
 }
 
 func newWorld(t *testing.T, objects ...client.Object) *world {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name, UID: "uid"}}
+	c := &v1alpha2.EtcdCluster{Namespace: key.Namespace, Name: key.Name, UID: "uid"}
 	c.Spec.NetworkPolicy = &v1alpha2.NetworkPolicySpec{}
 	w := &world{t: t}
 	w.kube = kubetest.NewClientBuilder(networkingv1.AddToScheme).WithObjects(append(objects, c)...).WithStatusSubresource(c).Build()
@@ -47,7 +47,7 @@ func newWorld(t *testing.T, objects ...client.Object) *world {
 }
 
 func foreign(name string, pods map[string]string) *networkingv1.NetworkPolicy {
-	p := &networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: name}}
+	p := &networkingv1.NetworkPolicy{Namespace: key.Namespace, Name: name}
 	p.Spec.PodSelector.MatchLabels = pods
 	p.Spec.PolicyTypes = []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}
 	return p
@@ -109,9 +109,8 @@ func TestPoliciesLeaveWithTheSpecAfterAnyReconcile(t *testing.T) {
 }
 
 func TestPoliciesStayWhileAnotherOneIsolatesMembers(t *testing.T) {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
-		Namespace: key.Namespace, Name: "db-0", Labels: map[string]string{v1alpha2.LabelCluster: "db", "only": "this"},
-	}}
+	pod := &corev1.Pod{
+		Namespace: key.Namespace, Name: "db-0", Labels: map[string]string{v1alpha2.LabelCluster: "db", "only": "this"}}
 	for _, selector := range []map[string]string{nil, {"only": "this"}, {"app.kubernetes.io/component": "member"}} {
 		w := newWorld(t, foreign("deny", selector), pod.DeepCopy())
 		w.expect(v1alpha2.ReasonPoliciesCurrent, allPolicies+" deny")

@@ -7,7 +7,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -62,12 +61,10 @@ func buildSnapshot(schedule *v1alpha2.EtcdSnapshotSchedule, due time.Time) *v1al
 		annotations[v1alpha2.AnnotationArchiveBase] = "true"
 	}
 	return &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace:   schedule.Namespace,
-			Name:        schedule.Name + "-" + due.UTC().Format("20060102-150405"),
-			Labels:      map[string]string{v1alpha2.LabelSchedule: schedule.Name},
-			Annotations: annotations,
-		},
+		Namespace:   schedule.Namespace,
+		Name:        schedule.Name + "-" + due.UTC().Format("20060102-150405"),
+		Labels:      map[string]string{v1alpha2.LabelSchedule: schedule.Name},
+		Annotations: annotations,
 		Spec: v1alpha2.EtcdSnapshotSpec{
 			ClusterRef:            spec.ClusterRef,
 			Destination:           *destination.DeepCopy(),
@@ -96,7 +93,7 @@ func (r *Reconciler) markForDeletion(ctx context.Context, snapshot *v1alpha2.Etc
 
 // deleteSnapshot deletes an EtcdSnapshot, unless it has changed since it was read.
 func (r *Reconciler) deleteSnapshot(ctx context.Context, snapshot *v1alpha2.EtcdSnapshot) error {
-	seen := client.Preconditions{UID: ptr.To(snapshot.UID), ResourceVersion: ptr.To(snapshot.ResourceVersion)}
+	seen := client.Preconditions{UID: new(snapshot.UID), ResourceVersion: new(snapshot.ResourceVersion)}
 	return client.IgnoreNotFound(r.Client.Delete(ctx, snapshot, seen))
 }
 

@@ -88,7 +88,7 @@ func TestRunningArchiverLearnsOfMembersAndKeys(t *testing.T) {
 	w.settle()
 	w.Expect(w.schedule().Status.NeededKeys).To(ConsistOf(w.key[:62]))
 
-	w.Expect(w.store.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "keys"}})).To(Succeed())
+	w.Expect(w.store.Delete(t.Context(), &corev1.Secret{Namespace: "ns", Name: "keys"})).To(Succeed())
 	w.expect(v1alpha2.ReasonSecretMissing, 1)
 	w.Expect(resource.OrdersOf(w.newest()).PublicKey).To(Equal(w.key))
 }
@@ -181,7 +181,7 @@ func TestPruningWaitsForARestoreAndIsRepeatedUntilItWorks(t *testing.T) {
 	scheduled := w.snapshots()[0]
 	delete(scheduled.Annotations, v1alpha2.AnnotationExtraBase)
 	w.Expect(w.store.Update(t.Context(), &scheduled)).To(Succeed())
-	restored := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "copy"}}
+	restored := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "copy"}
 	source := w.schedule().Spec.Destination
 	source.S3.Key += "/"
 	restored.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Source: &source, Until: &v1alpha2.ArchiveTarget{}}}

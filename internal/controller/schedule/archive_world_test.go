@@ -44,7 +44,7 @@ func newArchiveWorld(t *testing.T) *archiveWorld {
 	w.archives = &ArchiveReconciler{
 		Reconciler: w.Reconciler, ObserveArchivers: func(types.NamespacedName, []Target) map[string]Observation { return w.responses },
 	}
-	w.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "keys"}})
+	w.create(&corev1.Secret{Namespace: "ns", Name: "keys"})
 	w.rotateKey()
 	for _, name := range []string{"a", "b", "c"} {
 		w.addVoter(name)
@@ -86,7 +86,7 @@ func (w *archiveWorld) rotateKey() {
 
 func (w *archiveWorld) addVoter(name string) {
 	labels := map[string]string{v1alpha2.LabelCluster: "demo", v1alpha2.LabelClusterUID: ""}
-	m := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, Labels: labels}}
+	m := &v1alpha2.EtcdMember{Namespace: "ns", Name: name, Labels: labels}
 	m.Spec.ClusterName, m.Spec.PeerURL, m.Status.IsVoter = "demo", resource.PeerURL(name, "demo", "ns", false), true
 	w.create(m)
 }

@@ -14,11 +14,9 @@ import (
 func TestRestoredSnapshotCountsAsFailureOnlyWithoutANewerOne(t *testing.T) {
 	restored := func(age time.Duration, phase v1alpha2.SnapshotPhase) backup.ScheduledSnapshot {
 		return planSnapshot(&v1alpha2.EtcdSnapshot{
-			ObjectMeta: metav1.ObjectMeta{
-				Name: string(phase), CreationTimestamp: metav1.NewTime(eight), Labels: map[string]string{"velero.io/restore-name": "prod"},
-				Annotations: map[string]string{v1alpha2.AnnotationScheduledAt: eight.Add(-age).Format(time.RFC3339)},
-			},
-			Status: v1alpha2.EtcdSnapshotStatus{Phase: phase},
+			Name: string(phase), CreationTimestamp: metav1.NewTime(eight), Labels: map[string]string{"velero.io/restore-name": "prod"},
+			Annotations: map[string]string{v1alpha2.AnnotationScheduledAt: eight.Add(-age).Format(time.RFC3339)},
+			Status:      v1alpha2.EtcdSnapshotStatus{Phase: phase},
 		})
 	}
 	for age, want := range map[time.Duration]int{3 * time.Hour: 0, time.Hour: 1} {

@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -27,9 +26,7 @@ func (r *Reconciler) createPVC(ctx context.Context, s *scheduleState, d backup.S
 	size, _ := s.plan.PVCSize(databaseSize(s.cluster), 0)
 	requests := corev1.ResourceList{corev1.ResourceStorage: *resource.NewQuantity(size, resource.BinarySI)}
 	pvc := &corev1.PersistentVolumeClaim{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: s.schedule.Namespace, Name: pvcName(s.schedule), Labels: map[string]string{v1alpha2.LabelSchedule: s.schedule.Name},
-		},
+		Namespace: s.schedule.Namespace, Name: pvcName(s.schedule), Labels: map[string]string{v1alpha2.LabelSchedule: s.schedule.Name},
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}, StorageClassName: s.cluster.Spec.Storage.StorageClassName,
 			Resources: corev1.VolumeResourceRequirements{Requests: requests},

@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -81,7 +80,7 @@ func TestScheduleReportsARefusedPVC(t *testing.T) {
 // A GitOps tool creates the schedule before its cluster.
 func TestPVCIsCreatedAsSoonAsThereIsACluster(t *testing.T) {
 	w := newWorld(t, "@yearly", withoutDestination)
-	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}}
+	cluster := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo"}
 	kubetest.Must(t, w.store.Delete(t.Context(), cluster))
 	w.pass()
 	w.create(&v1alpha2.EtcdCluster{ObjectMeta: cluster.ObjectMeta})

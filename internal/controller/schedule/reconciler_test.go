@@ -158,9 +158,9 @@ func TestScheduleDeletesOnlyItsOwnSnapshots(t *testing.T) {
 func TestSnapshotIsKeptDuringARestore(t *testing.T) {
 	w := newWorld(t, "* * * * *", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Retention = keepLast(2) })
 	w.run(90 * time.Second)
-	restored := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "copy"}}
+	restored := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "copy"}
 	restored.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{}}
-	restored.Spec.Bootstrap.Restore.SnapshotRef = ptr.To(w.schedule().Spec.ClusterRef)
+	restored.Spec.Bootstrap.Restore.SnapshotRef = new(w.schedule().Spec.ClusterRef)
 	restored.Spec.Bootstrap.Restore.SnapshotRef.Name = "nightly-20260301-080100"
 	w.create(restored)
 	w.run(5 * time.Minute)
@@ -220,12 +220,12 @@ func TestInvalidScheduleStallsUntilItIsCorrected(t *testing.T) {
 
 func TestNoSnapshotsWithoutARunningCluster(t *testing.T) {
 	w := newWorld(t, "* * * * *", nil)
-	kubetest.Must(t, w.store.Delete(t.Context(), &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}}))
+	kubetest.Must(t, w.store.Delete(t.Context(), &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo"}))
 	w.run(3 * time.Minute)
 	if len(w.created) > 0 || !strings.Contains(w.conditions(), "Ready=False(ClusterMissing)") || w.schedule().Status.Missed != 3 {
 		t.Errorf("%s, created %v: %+v", w.conditions(), w.created, w.schedule().Status)
 	}
-	w.create(&v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"},
+	w.create(&v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo",
 		Spec: v1alpha2.EtcdClusterSpec{Replicas: ptr.To[int32](0)}})
 	w.run(2 * time.Minute)
 	if len(w.created) > 0 || w.conditions() != "Ready=True(ClusterPaused)" {
@@ -249,7 +249,7 @@ func TestMissingSecretIsReportedAtOnce(t *testing.T) {
 		}
 	}
 	expectReady("SecretMissing", "Secret s3 with the credentials of the store does not exist")
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "s3"}, Data: map[string][]byte{"AWS_ACCESS_KEY_ID": {1}}}
+	secret := &corev1.Secret{Namespace: "ns", Name: "s3", Data: map[string][]byte{"AWS_ACCESS_KEY_ID": {1}}}
 	w.create(secret)
 	expectReady("SecretMissing", "has no value for the key AWS_SECRET_ACCESS_KEY")
 	secret.Data["AWS_SECRET_ACCESS_KEY"] = []byte{1}

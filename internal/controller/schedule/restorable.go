@@ -59,7 +59,7 @@ func (r *Reconciler) readKeys(ctx context.Context, schedule *v1alpha2.EtcdSnapsh
 
 // secretVersion returns a cache key that changes with the Secret. It reads only the metadata cache.
 func (r *Reconciler) secretVersion(ctx context.Context, namespace, name string) string {
-	secret := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}
+	secret := &metav1.PartialObjectMetadata{APIVersion: "v1", Kind: "Secret"}
 	err := r.Names.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, secret)
 	return fmt.Sprintln(name, secret.ResourceVersion, err)
 }

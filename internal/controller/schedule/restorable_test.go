@@ -63,8 +63,8 @@ func TestTheStatusPromisesOnlyWhatTheStoreLists(t *testing.T) {
 func TestOlderSnapshotsFollowRenamedSecrets(t *testing.T) {
 	w, _ := followingWorld(t)
 	login := map[string][]byte{task.S3AccessKey: []byte("a"), task.S3SecretKey: []byte("b")}
-	w.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "s3-2"}, Data: login})
-	w.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "keys-2"}, Data: w.keys().Data})
+	w.create(&corev1.Secret{Namespace: "ns", Name: "s3-2", Data: login})
+	w.create(&corev1.Secret{Namespace: "ns", Name: "keys-2", Data: w.keys().Data})
 	w.change(func(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
 		spec.Destination.S3.CredentialsSecretRef = &corev1.LocalObjectReference{Name: "s3-2"}
 		spec.Destination.EncryptionSecretRef.Name = "keys-2"

@@ -36,9 +36,8 @@ func (w *world) recreate(labels map[string]string) {
 	old := w.schedule()
 	kubetest.Must(w.t, w.store.Delete(w.t.Context(), old))
 	withoutSettings(&old.Spec)
-	w.create(&v1alpha2.EtcdSnapshotSchedule{Spec: old.Spec, ObjectMeta: metav1.ObjectMeta{
-		Namespace: old.Namespace, Name: old.Name, Labels: labels, CreationTimestamp: metav1.NewTime(w.now), Generation: 1,
-	}})
+	w.create(&v1alpha2.EtcdSnapshotSchedule{Spec: old.Spec,
+		Namespace: old.Namespace, Name: old.Name, Labels: labels, CreationTimestamp: metav1.NewTime(w.now), Generation: 1})
 }
 
 func TestANewScheduleWithoutSettingsKeepsTen(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -21,7 +20,7 @@ import (
 // restoreCluster creates a cluster that will be restored from a snapshot and has not formed yet.
 func (w *world) restoreCluster(restore v1alpha2.RestoreSpec) {
 	w.t.Helper()
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "copy"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "copy"}
 	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &restore}
 	w.create(c)
 }
@@ -92,7 +91,7 @@ func TestScheduleWithAnEndlessSnapshotIsNotReady(t *testing.T) {
 func TestCorrectedDestinationGetsTheNextRun(t *testing.T) {
 	w := newWorld(t, "* * * * *", nil)
 	w.snapshotDuration = time.Hour
-	w.create(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "corrected"}})
+	w.create(&corev1.PersistentVolumeClaim{Namespace: "ns", Name: "corrected"})
 	w.run(90 * time.Second)
 	w.change(func(spec *v1alpha2.EtcdSnapshotScheduleSpec) { spec.Destination.PVC.ClaimName = "corrected" })
 	w.run(2 * time.Minute)

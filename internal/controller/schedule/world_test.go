@@ -13,7 +13,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
@@ -60,10 +59,10 @@ func newWorld(t *testing.T, spec string, change func(*v1alpha2.EtcdSnapshotSched
 		Client:    w.writes.Client(kubetest.Intercept(w.store, w.serve)),
 		APIReader: w.store, Names: w.store, Recorder: w.recorder, Metrics: metrics.New(w.registry), Now: func() time.Time { return w.now },
 	}
-	w.create(&v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}})
-	w.create(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backup"}})
+	w.create(&v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo"})
+	w.create(&corev1.PersistentVolumeClaim{Namespace: "ns", Name: "backup"})
 	schedule := &v1alpha2.EtcdSnapshotSchedule{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "nightly", CreationTimestamp: metav1.NewTime(eight), Generation: 1},
+		Namespace: "ns", Name: "nightly", CreationTimestamp: metav1.NewTime(eight), Generation: 1,
 		Spec: v1alpha2.EtcdSnapshotScheduleSpec{
 			Schedule: spec, ConcurrencyPolicy: v1alpha2.ConcurrencyForbid, DeletionPolicy: v1alpha2.SnapshotRetain,
 			Destination: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backup"}},
@@ -78,7 +77,7 @@ func newWorld(t *testing.T, spec string, change func(*v1alpha2.EtcdSnapshotSched
 }
 
 func keepLast(n int32) *v1alpha2.SnapshotRetention {
-	return &v1alpha2.SnapshotRetention{KeepLast: ptr.To(n)}
+	return &v1alpha2.SnapshotRetention{KeepLast: new(n)}
 }
 
 // serve gives new objects the time of the API server, and notes which runs get an EtcdSnapshot.
@@ -179,7 +178,7 @@ func (w *world) playSnapshotController() (did bool) {
 		case s.Status.Phase == v1alpha2.SnapshotComplete && w.isVerificationDue(&s):
 			s.Status.Verification = &v1alpha2.SnapshotVerification{
 				Request: s.Annotations[v1alpha2.AnnotationVerify], Outcome: v1alpha2.VerificationVerified,
-				StartedAt: ptr.To(metav1.NewTime(w.now)), CompletedAt: ptr.To(metav1.NewTime(w.now)),
+				StartedAt: new(metav1.NewTime(w.now)), CompletedAt: new(metav1.NewTime(w.now)),
 			}
 			meta.SetStatusCondition(&s.Status.Conditions, metav1.Condition{Type: v1alpha2.ConditionVerified, Status: metav1.ConditionTrue})
 			kubetest.Must(w.t, w.store.Status().Update(w.t.Context(), &s))
@@ -200,7 +199,7 @@ func (w *world) isVerificationDue(s *v1alpha2.EtcdSnapshot) bool {
 // finish sets the phase of a snapshot to Failed if w.fails says so, and otherwise to Complete.
 func (w *world) finish(s *v1alpha2.EtcdSnapshot) {
 	w.t.Helper()
-	s.Status.CompletedAt = ptr.To(metav1.NewTime(w.now))
+	s.Status.CompletedAt = new(metav1.NewTime(w.now))
 	if w.fails(w.due(s)) {
 		s.Status.Phase = v1alpha2.SnapshotFailed
 		meta.SetStatusCondition(&s.Status.Conditions, metav1.Condition{

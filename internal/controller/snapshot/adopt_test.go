@@ -5,7 +5,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
@@ -16,7 +15,7 @@ import (
 func copiedWorld(t *testing.T, change func(*v1alpha2.EtcdSnapshot)) *world {
 	t.Helper()
 	withPVC := func(w *world) *world {
-		kubetest.Must(t, w.store.Create(t.Context(), &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "disk"}}))
+		kubetest.Must(t, w.store.Create(t.Context(), &corev1.PersistentVolumeClaim{Namespace: "ns", Name: "disk"}))
 		return w
 	}
 	first := withPVC(newWorld(t, change))

@@ -39,7 +39,7 @@ func TestASnapshotByHandIsABaseBesideAnArchive(t *testing.T) {
 	}
 	for host, isBase := range map[string]bool{"s3.example.org:443": true, "other.example.org": false, "s3.example.org": false} {
 		w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) { s.Spec.Destination = at("s3.example.org") })
-		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: w.snapshot().Namespace, Name: "nightly"}}
+		schedule := &v1alpha2.EtcdSnapshotSchedule{Namespace: w.snapshot().Namespace, Name: "nightly"}
 		schedule.Spec.ClusterRef, schedule.Spec.Destination = w.snapshot().Spec.ClusterRef, at(host)
 		schedule.Spec.Continuous = &v1alpha2.ContinuousBackup{}
 		schedule.Spec.Suspend = host == "s3.example.org"

@@ -177,7 +177,7 @@ func TestTheDeadlineDoesNotHideTheCause(t *testing.T) {
 	timeout := func(w *world, job string) {
 		w.clock.Step(30 * time.Second)
 		w.endJob(job, batchv1.JobFailed, batchv1.JobReasonDeadlineExceeded)
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: job + "-pod"}}
+		pod := &corev1.Pod{Namespace: "ns", Name: job + "-pod"}
 		kubetest.Must(w.t, client.IgnoreNotFound(w.store.Delete(w.t.Context(), pod)))
 		w.settle()
 	}
@@ -244,7 +244,7 @@ func TestAPodWhosePVCGetsNoVolumeSaysWhy(t *testing.T) {
 	w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) {
 		s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backup"}}
 	})
-	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backup"}}
+	pvc := &corev1.PersistentVolumeClaim{Namespace: "ns", Name: "backup"}
 	pvc.Spec.StorageClassName, pvc.Status.Phase = new("fsat"), corev1.ClaimPending // a typo for "fast"
 	kubetest.Must(t, w.store.Create(t.Context(), pvc))
 	w.settle()

@@ -122,7 +122,7 @@ func TestASnapshotThatNeverStartedIsDeletedWithoutAJob(t *testing.T) {
 // A namespace that is being deleted accepts no new Job, so the data cannot be deleted. The EtcdSnapshot must disappear anyway.
 func TestDeletionOfANamespaceIsNotDelayed(t *testing.T) {
 	w := worldWithStoredSnapshot(t, withDeletePolicy)
-	kubetest.Must(t, w.store.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "creds"}}))
+	kubetest.Must(t, w.store.Delete(t.Context(), &corev1.Secret{Namespace: "ns", Name: "creds"}))
 	kubetest.Must(t, w.store.Delete(t.Context(), w.snapshot()))
 	w.settle()
 	if s := w.snapshot(); s == nil || readyCondition(s).Reason != v1alpha2.ReasonSecretMissing {
@@ -220,7 +220,7 @@ func TestFinishedJobsReleaseThePVC(t *testing.T) {
 	w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) {
 		s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups"}}
 	})
-	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backups"}}
+	pvc := &corev1.PersistentVolumeClaim{Namespace: "ns", Name: "backups"}
 	kubetest.Must(t, w.store.Create(t.Context(), pvc))
 	w.settle()
 	w.endAgent("now-1", failedReport(task.StoreFull, "no space"))

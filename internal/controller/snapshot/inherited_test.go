@@ -29,10 +29,9 @@ func inheritedSnapshot(phase v1alpha2.SnapshotPhase, ready metav1.ConditionStatu
 func (w *world) inheritedJob() {
 	w.t.Helper()
 	owner := metav1.NewControllerRef(w.snapshot(), v1alpha2.GroupVersion.WithKind("EtcdSnapshot"))
-	kubetest.Must(w.t, w.store.Create(w.t.Context(), &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
+	kubetest.Must(w.t, w.store.Create(w.t.Context(), &batchv1.Job{
 		Namespace: "ns", Name: "now-snapshot", UID: "j1", Labels: map[string]string{v1alpha2.LabelCluster: "demo"},
-		OwnerReferences: []metav1.OwnerReference{*owner},
-	}}))
+		OwnerReferences: []metav1.OwnerReference{*owner}}))
 }
 
 func TestAFinishedSnapshotOfVersion05StaysAsItIs(t *testing.T) {

@@ -38,7 +38,7 @@ func TestRefusedMarkDoesNotKeepAWrongSnapshotAsTheLastOne(t *testing.T) {
 	w := worldWithStoredSnapshot(t, nil)
 	refusing := kubetest.Refuse[*v1alpha2.EtcdSnapshot](w.store, kubetest.Patch, kubetest.Forbidden("etcdsnapshots", "denied by a policy"))
 	r := &LastSnapshotReconciler{Client: refusing, APIReader: w.store, Metrics: w.Metrics}
-	demo := reconcile.Request{NamespacedName: types.NamespacedName{Namespace: "ns", Name: "demo"}}
+	demo := reconcile.Request{Namespace: "ns", Name: "demo"}
 	s := &v1alpha2.EtcdSnapshot{}
 	w.change(s, "now", func() { s.Status.Artifact.Member = "demo-a" })
 	_, err := r.Reconcile(t.Context(), demo)
@@ -101,7 +101,7 @@ func TestLastSnapshotIsTheNewestCompleteOne(t *testing.T) {
 		}
 	}
 	for _, gone := range []string{"z-later-still", "a-later", "now", "by-a-clock-that-was-ahead"} {
-		kubetest.Must(t, w.store.Delete(t.Context(), &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: gone}}))
+		kubetest.Must(t, w.store.Delete(t.Context(), &v1alpha2.EtcdSnapshot{Namespace: "ns", Name: gone}))
 	}
 	if got := last(); got != nil {
 		t.Errorf("all complete snapshots of the cluster are gone, but status.lastSnapshot is %+v", got)

@@ -24,7 +24,7 @@ func TestASaveShowsWhatTheStoreHasDoneToOtherSnapshots(t *testing.T) {
 		{"elsewhere", "other", "", ""}, {"later", "prod", "", ""},
 	}
 	for _, tc := range cases {
-		o := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: tc.name, UID: types.UID(tc.name)}}
+		o := &v1alpha2.EtcdSnapshot{Namespace: "ns", Name: tc.name, UID: types.UID(tc.name)}
 		o.Spec = w.snapshot().Spec
 		o.Spec.Destination.S3.Key = tc.prefix
 		kubetest.Must(t, w.store.Create(t.Context(), o))

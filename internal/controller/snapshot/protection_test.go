@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/yaml"
 
@@ -17,7 +16,7 @@ func TestProtectedClusterListsWhatItsBackupsAndClientsNeed(t *testing.T) {
 	named := func(name string) *corev1.LocalObjectReference { return &corev1.LocalObjectReference{Name: name} }
 	w := worldWithStoredSnapshot(t, nil)
 	for _, cluster := range []string{"demo", "other"} {
-		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: cluster}}
+		schedule := &v1alpha2.EtcdSnapshotSchedule{Namespace: "ns", Name: cluster}
 		schedule.Spec.ClusterRef.Name = cluster
 		schedule.Spec.Destination.PVC = &v1alpha2.PVCLocation{ClaimName: cluster}
 		schedule.Spec.Destination.EncryptionSecretRef = named(cluster + "-keys")

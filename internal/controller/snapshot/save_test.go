@@ -140,7 +140,7 @@ func TestOnlyThePodOfTheJobCanReport(t *testing.T) {
 	text, err := successReport().Encode()
 	kubetest.Must(t, err)
 	kubetest.Must(t, w.store.Create(t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "impostor", Labels: map[string]string{batchv1.JobNameLabel: "now-1"}},
+		Namespace: "ns", Name: "impostor", Labels: map[string]string{batchv1.JobNameLabel: "now-1"},
 		Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{
 			Name: resource.AgentContainer, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Message: string(text)}},
 		}}},
@@ -152,9 +152,8 @@ func TestOnlyThePodOfTheJobCanReport(t *testing.T) {
 
 func TestAForeignJobWithTheSameNameIsReportedAndKept(t *testing.T) {
 	w := newWorld(t, nil)
-	kubetest.Must(t, w.store.Create(t.Context(), &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
-		Namespace: "ns", Name: "now-1", Labels: map[string]string{v1alpha2.LabelSnapshot: "now"},
-	}}))
+	kubetest.Must(t, w.store.Create(t.Context(), &batchv1.Job{
+		Namespace: "ns", Name: "now-1", Labels: map[string]string{v1alpha2.LabelSnapshot: "now"}}))
 	for range 2 {
 		_, err := w.Reconcile(t.Context(), reconcile.Request{NamespacedName: snapshotKey})
 		kubetest.Must(t, err)
@@ -204,7 +203,7 @@ func TestMissingPrerequisites(t *testing.T) {
 		}},
 		{"a Secret", func(s *v1alpha2.EtcdSnapshot) { s.Spec.Destination.S3.CredentialsSecretRef.Name = "late" }, nil,
 			"SecretMissing", "Secret late with the credentials of the store does not exist", func(w *world) {
-				kubetest.Must(w.t, w.store.Create(w.t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "late"},
+				kubetest.Must(w.t, w.store.Create(w.t.Context(), &corev1.Secret{Namespace: "ns", Name: "late",
 					Data: map[string][]byte{resource.S3AccessKey: {1}, resource.S3SecretKey: {1}}}))
 			}},
 		{"a key of the Secret", nil, func(w *world) {
@@ -219,14 +218,14 @@ func TestMissingPrerequisites(t *testing.T) {
 		{"the PersistentVolumeClaim of a new schedule", func(s *v1alpha2.EtcdSnapshot) {
 			s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "daily-snapshots"}}
 		}, func(w *world) {
-			schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "daily"}}
+			schedule := &v1alpha2.EtcdSnapshotSchedule{Namespace: "ns", Name: "daily"}
 			schedule.Spec.ClusterRef.Name = "demo"
 			kubetest.Must(w.t, w.store.Create(w.t.Context(), schedule))
 		}, "ClaimMissing", "waiting for EtcdSnapshotSchedule daily to create", nil},
 		{"a PersistentVolumeClaim", func(s *v1alpha2.EtcdSnapshot) {
 			s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk"}}
 		}, nil, "ClaimMissing", "PersistentVolumeClaim disk does not exist", func(w *world) {
-			pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "disk"}}
+			pvc := &corev1.PersistentVolumeClaim{Namespace: "ns", Name: "disk"}
 			kubetest.Must(w.t, w.store.Create(w.t.Context(), pvc))
 		}},
 	} {
@@ -326,7 +325,7 @@ func TestAgentGetsTheCredentialsThatMembersRequire(t *testing.T) {
 	w.change(c, "demo", func() { c.Status.TLS.Client.Stage, c.Status.AuthEnabled = v1alpha2.TLSMutual, true })
 	w.settle()
 	w.expectStatus(v1alpha2.SnapshotPending, "ClusterNotReady", "client certificate")
-	kubetest.Must(t, w.store.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-operator-tls"}}))
+	kubetest.Must(t, w.store.Create(t.Context(), &corev1.Secret{Namespace: "ns", Name: "demo-operator-tls"}))
 	root := resource.RootSecret(c, resource.Root{Password: "sesame", Next: "open"})
 	kubetest.Must(t, w.store.Create(t.Context(), root))
 	w.advance(3 * time.Second)

@@ -78,7 +78,7 @@ func TestRetainStopsARunningDeletionBeforeTheEtcdSnapshotIsGone(t *testing.T) {
 func TestDataIsKeptWhileAClusterIsRestoredFromIt(t *testing.T) {
 	w := worldWithStoredSnapshot(t, withDeletePolicy)
 	at := task.LocationOf(w.snapshot())
-	restored := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "copy"}}
+	restored := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "copy"}
 	restored.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Source: &at}}
 	kubetest.Must(t, w.store.Create(t.Context(), restored))
 	kubetest.Must(t, w.store.Delete(t.Context(), w.snapshot()))
@@ -157,13 +157,13 @@ func (w *world) pass() (reconcile.Result, error) {
 // replaceCluster replaces the cluster demo by another one with the same name and other data.
 func (w *world) replaceCluster() {
 	w.t.Helper()
-	kubetest.Must(w.t, w.store.Delete(w.t.Context(), &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}}))
+	kubetest.Must(w.t, w.store.Delete(w.t.Context(), &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo"}))
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u2"}, Status: v1alpha2.EtcdClusterStatus{ClusterID: "c2"},
+		Namespace: "ns", Name: "demo", UID: "u2", Status: v1alpha2.EtcdClusterStatus{ClusterID: "c2"},
 	}))
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), &v1alpha2.EtcdMember{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-new", Labels: resource.Labels("demo", "u2", "member")},
-		Spec:       v1alpha2.EtcdMemberSpec{ClusterName: "demo"}, Status: v1alpha2.EtcdMemberStatus{IsVoter: true},
+		Namespace: "ns", Name: "demo-new", Labels: resource.Labels("demo", "u2", "member"),
+		Spec: v1alpha2.EtcdMemberSpec{ClusterName: "demo"}, Status: v1alpha2.EtcdMemberStatus{IsVoter: true},
 	}))
 }
 

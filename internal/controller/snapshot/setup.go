@@ -42,7 +42,7 @@ func clusterRequest(_ context.Context, o client.Object) []reconcile.Request {
 	case *v1alpha2.EtcdSnapshot:
 		return []reconcile.Request{{NamespacedName: clusterKey(s)}}
 	case *v1alpha2.EtcdSnapshotSchedule:
-		return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: s.Namespace, Name: s.Spec.ClusterRef.Name}}}
+		return []reconcile.Request{{Namespace: s.Namespace, Name: s.Spec.ClusterRef.Name}}
 	}
 	return nil
 }

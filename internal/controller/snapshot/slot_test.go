@@ -14,7 +14,6 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
@@ -121,7 +120,7 @@ func TestOnlyAnOverdueSnapshotGoesBeforeADegradedCluster(t *testing.T) {
 		w.limit(true)
 		w.settle()
 		w.advance(waited)
-		w.Agents.TryAcquire(t.Context(), slot.Ticket{Key: types.NamespacedName{Namespace: "ns"}, Priority: precedence.Priority{Rank: -1}})
+		w.Agents.TryAcquire(t.Context(), slot.Ticket{Key: types.NamespacedName{Namespace: "ns"}, Rank: -1})
 		w.Agents.MaxConcurrent++
 		w.settle()
 		w.expectJobs(jobs...)
@@ -137,7 +136,7 @@ func TestSnapshotWithoutAScheduleNeverWaits(t *testing.T) {
 
 func TestSnapshotWithoutAJobKeepsNoPlace(t *testing.T) {
 	w := newWorld(t, scheduled)
-	kubetest.Must(t, w.store.Create(t.Context(), &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "now-1"}}))
+	kubetest.Must(t, w.store.Create(t.Context(), &batchv1.Job{Namespace: "ns", Name: "now-1"}))
 	w.limit(false)
 	_, err := w.reconcileOnce(t.Context(), snapshotKey)
 	kubetest.Must(t, err)

@@ -205,7 +205,7 @@ func TestARejectedVerificationJobKeepsTheSnapshotComplete(t *testing.T) {
 func TestAVerificationRunsTheImageThatTheMembersHave(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{}
 	c.Spec.ImageRepository = "not-allowed"
-	c.Status.Template = &v1alpha2.MemberTemplate{Customization: v1alpha2.Customization{ImageRepository: "own", ImageTagSuffix: "-fips"}}
+	c.Status.Template = &v1alpha2.MemberTemplate{ImageRepository: "own", ImageTagSuffix: "-fips"}
 	w := worldWithStoredSnapshot(t, nil)
 	s := &snapshotState{snapshot: w.snapshot()}
 	s.prerequisites.cluster = c

@@ -56,18 +56,18 @@ func newWorld(t *testing.T, change func(*v1alpha2.EtcdSnapshot)) *world {
 		OperatorImage: "operator:dev", EtcdRepository: "registry.example/etcd",
 	}
 	cluster := &v1alpha2.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u1"},
-		Spec:       v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
-		Status:     v1alpha2.EtcdClusterStatus{ClusterID: "c1"},
+		Namespace: "ns", Name: "demo", UID: "u1",
+		Spec:   v1alpha2.EtcdClusterSpec{Version: "3.6.16"},
+		Status: v1alpha2.EtcdClusterStatus{ClusterID: "c1"},
 	}
 	kubetest.Must(t, w.store.Create(t.Context(), cluster))
 	w.member("demo-a", nil)
 	kubetest.Must(t, w.store.Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "creds"},
-		Data:       map[string][]byte{resource.S3AccessKey: []byte("id"), resource.S3SecretKey: []byte("sesame")},
+		Namespace: "ns", Name: "creds",
+		Data: map[string][]byte{resource.S3AccessKey: []byte("id"), resource.S3SecretKey: []byte("sesame")},
 	}))
 	s := &v1alpha2.EtcdSnapshot{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "now", UID: "s1", CreationTimestamp: metav1.NewTime(noon), Generation: 1},
+		Namespace: "ns", Name: "now", UID: "s1", CreationTimestamp: metav1.NewTime(noon), Generation: 1,
 		Spec: v1alpha2.EtcdSnapshotSpec{
 			ClusterRef: corev1.LocalObjectReference{Name: "demo"}, DeletionPolicy: v1alpha2.SnapshotRetain,
 			Destination: v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{
@@ -94,9 +94,9 @@ func (w *world) serve(r kubetest.Request, send func() error) error {
 func (w *world) member(name string, tls *v1alpha2.EtcdMemberTLS) {
 	w.t.Helper()
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), &v1alpha2.EtcdMember{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, Labels: resource.Labels("demo", "u1", "member")},
-		Spec:       v1alpha2.EtcdMemberSpec{ClusterName: "demo", TLS: tls},
-		Status:     v1alpha2.EtcdMemberStatus{IsVoter: true},
+		Namespace: "ns", Name: name, Labels: resource.Labels("demo", "u1", "member"),
+		Spec:   v1alpha2.EtcdMemberSpec{ClusterName: "demo", TLS: tls},
+		Status: v1alpha2.EtcdMemberStatus{IsVoter: true},
 	}))
 }
 
@@ -135,11 +135,9 @@ func (w *world) pod(job string, status corev1.PodStatus) {
 	w.t.Helper()
 	j := w.job(job)
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: "ns", Name: job + "-pod", Labels: map[string]string{batchv1.JobNameLabel: job},
-			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(j, batchv1.SchemeGroupVersion.WithKind("Job"))},
-		},
-		Status: status,
+		Namespace: "ns", Name: job + "-pod", Labels: map[string]string{batchv1.JobNameLabel: job},
+		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(j, batchv1.SchemeGroupVersion.WithKind("Job"))},
+		Status:          status,
 	}
 	kubetest.Must(w.t, client.IgnoreNotFound(w.store.Delete(w.t.Context(), pod.DeepCopy())))
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), pod))

@@ -23,7 +23,7 @@ import (
 
 func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	g, ctx, promotedAt := NewWithT(t), t.Context(), time.Unix(1_800_000_000, 0)
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "uid"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "uid"}
 	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{
 		Source: &v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Bucket: "etcd", Key: "old"}}, Until: &v1alpha2.ArchiveTarget{},
 	}}
@@ -84,7 +84,7 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 
 func TestDetectorOfADeletedClusterOnADeadNodeIsReplaced(t *testing.T) {
 	g, now := NewWithT(t), time.Unix(1_800_000_000, 0)
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "deleted"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "deleted"}
 	at := v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Bucket: "etcd", Key: "old"}}
 	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Source: &at, Until: &v1alpha2.ArchiveTarget{}}}
 	c.Status.Promotion = &v1alpha2.PromotionStatus{}

@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -20,12 +19,12 @@ import (
 
 // A Pod runs with a key whose Secrets are gone, and its EtcdMember was edited to name a Secret of others.
 func TestLossAndRefusalAreReportedAndOtherSecretsStay(t *testing.T) {
-	c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u"}}
+	c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "u"}
 	c.Spec.Auth = &v1alpha2.AuthSpec{SignedTokens: &v1alpha2.SignedTokens{}}
 	m := resource.Member(c, resource.MemberIntent{Ordinal: 1})
 	pod := resource.Pod(m, resource.PodIntent{})
 	pod.UID, m.Spec.SignedTokens.KeySecretName = "p", "theirs"
-	theirs := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "theirs"}}
+	theirs := &corev1.Secret{Namespace: "ns", Name: "theirs"}
 	store, recorder := kubetest.NewClientBuilder().WithObjects(c, m, pod, theirs).Build(), events.NewFakeRecorder(100)
 	writes := kubetest.Writes{FailAt: 2, Err: apierrors.NewForbidden(corev1.Resource("secrets"), "", errors.New("exceeded quota"))}
 	r := &Reconciler{Client: writes.Client(store), APIReader: store, Recorder: recorder}
@@ -47,7 +46,7 @@ func TestLossAndRefusalAreReportedAndOtherSecretsStay(t *testing.T) {
 
 // The cluster controller works with a spec that has the default version, and lacks an image that is not allowed.
 func TestRecoveryAfterAFailedRolloutHasItsKey(t *testing.T) {
-	stored := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u"}}
+	stored := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "u"}
 	stored.Spec.ImageRepository, stored.Spec.Auth = "own", &v1alpha2.AuthSpec{SignedTokens: &v1alpha2.SignedTokens{KeyVersion: 1}}
 	stored.Status.Template = &v1alpha2.MemberTemplate{Version: "3.6.16", SignedTokens: &v1alpha2.SignedTokens{}}
 	stored.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryChecking, Successor: &v1alpha2.RecoverySuccessor{Ordinal: 4}}

@@ -37,7 +37,7 @@ func (v *volume) hashPage(page paging.Page) etcd.PageHash {
 	}
 	keys := slices.Sorted(maps.Keys(lastWrite))
 	count := min(int64(len(keys)), page.Limit)
-	hash := etcd.PageHash{Result: paging.Result{Left: int64(len(keys)) - count}}
+	hash := etcd.PageHash{Left: int64(len(keys)) - count}
 	for _, key := range keys[:count] {
 		data := fmt.Appendln(nil, key, lastWrite[key])
 		if lastWrite[key] == 0 {

@@ -127,9 +127,8 @@ func trimNode(in any) (any, error) {
 	if !ok {
 		return in, nil
 	}
-	trimmed := &corev1.Node{ObjectMeta: metav1.ObjectMeta{
-		Name: node.Name, UID: node.UID, ResourceVersion: node.ResourceVersion, Labels: node.Labels,
-	}}
+	trimmed := &corev1.Node{
+		Name: node.Name, UID: node.UID, ResourceVersion: node.ResourceVersion, Labels: node.Labels}
 	trimmed.Spec.Taints = node.Spec.Taints
 	trimmed.Spec.Unschedulable = node.Spec.Unschedulable
 	trimmed.Status.NodeInfo.OSImage = node.Status.NodeInfo.OSImage // shows whether it may have SELinux

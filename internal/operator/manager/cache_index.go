@@ -123,7 +123,7 @@ func (c *indexedCache) ensureIndex(ctx context.Context, list client.ObjectList, 
 
 func (c *indexedCache) newItem(list client.ObjectList, kind schema.GroupVersionKind) (client.Object, error) {
 	if _, is := list.(*metav1.PartialObjectMetadataList); is {
-		return &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: kind.GroupVersion().String(), Kind: kind.Kind}}, nil
+		return &metav1.PartialObjectMetadata{APIVersion: kind.GroupVersion().String(), Kind: kind.Kind}, nil
 	}
 	item, err := c.scheme.New(kind)
 	if err != nil {

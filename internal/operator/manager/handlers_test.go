@@ -18,7 +18,7 @@ type plainList struct{ toolscache.ListWatch }
 func (plainList) IsWatchListSemanticsUnSupported() bool { return true }
 
 func TestAHandlerThatPanicsGetsTheNextObject(t *testing.T) {
-	pods := &corev1.PodList{Items: []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Name: "a"}}, {ObjectMeta: metav1.ObjectMeta{Name: "b"}}}}
+	pods := &corev1.PodList{Items: []corev1.Pod{{Name: "a"}, {Name: "b"}}}
 	informer := newInformer(&plainList{toolscache.ListWatch{
 		ListWithContextFunc:  func(context.Context, metav1.ListOptions) (runtime.Object, error) { return pods, nil },
 		WatchFuncWithContext: func(context.Context, metav1.ListOptions) (watch.Interface, error) { return watch.NewFake(), nil },

@@ -379,8 +379,8 @@ func TestEventsNameTheOperatorOfVersion05ThatKeepsThisOneFromLeading(t *testing.
 // unless the flag --leader-elect is on. A Pod that has ended does not count.
 func TestVersion05WithoutLeaderElectionIsFoundByItsPod(t *testing.T) {
 	pod := func(phase corev1.PodPhase, variable string, command ...string) corev1.Pod {
-		p := corev1.Pod{Status: corev1.PodStatus{Phase: phase}}
-		p.Name = "old"
+		p := corev1.Pod{Status: corev1.PodStatus{Phase: phase},
+			Name: "old"}
 		p.Spec.Containers = []corev1.Container{
 			{Name: "proxy"}, {Command: command[:1], Args: command[1:], Env: []corev1.EnvVar{{Name: variable}}},
 		}

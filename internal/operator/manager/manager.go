@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlconfig "sigs.k8s.io/controller-runtime/pkg/config"
@@ -80,11 +79,11 @@ func build(ctx context.Context, cfg *rest.Config, o Options) (ctrl.Manager, erro
 		LeaderElectionID:                    kube.LeaseOf(o.Shard.name()), // only for metrics: the next field provides the lock
 		LeaderElectionResourceLockInterface: leases,
 		LeaderElectionReleaseOnCancel:       true, // safe, because the process exits when Run returns
-		LeaseDuration:                       ptr.To(leaseDuration),
-		RenewDeadline:                       ptr.To(renewDeadline),
-		RetryPeriod:                         ptr.To(retryPeriod),
+		LeaseDuration:                       new(leaseDuration),
+		RenewDeadline:                       new(renewDeadline),
+		RetryPeriod:                         new(retryPeriod),
 		Controller: ctrlconfig.Controller{
-			EnableWarmup:          ptr.To(true), // standby replicas fill their caches, so that they can lead at once
+			EnableWarmup:          new(true), // standby replicas fill their caches, so that they can lead at once
 			CacheSyncTimeout:      cacheFillTimeout,
 			ReconciliationTimeout: reconcileTimeout,
 		},

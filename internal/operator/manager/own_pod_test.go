@@ -5,7 +5,6 @@ import (
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
@@ -13,8 +12,8 @@ import (
 func TestMembersGetTheImageThatTheOperatorRuns(t *testing.T) {
 	g := NewWithT(t)
 	pods := fake.NewClientBuilder().WithObjects(&corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "platform", Name: "operator"},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "mesh", Image: "mesh"}, {Name: "manager", Image: "mirror/operator:2"}}},
+		Namespace: "platform", Name: "operator",
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "mesh", Image: "mesh"}, {Name: "manager", Image: "mirror/operator:2"}}},
 	}).Build()
 	o := parse(t, map[string]string{"POD_NAMESPACE": "platform", "POD_NAME": "operator"})
 	g.Expect(o.Validate()).To(Succeed())

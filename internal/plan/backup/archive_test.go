@@ -69,7 +69,7 @@ func TestRetentionKeepsTheNewestGoodSnapshotBeforeTheWindow(t *testing.T) {
 
 func TestBaseWithWrongDataIsFollowedByAnother(t *testing.T) {
 	a := archiveWithBases(60, 80)
-	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Reported: true, ArchiverReport: ArchiverReport{CaughtUp: true}}}
+	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Reported: true, CaughtUp: true}}
 	if d := takeBase(a); d.Step != nil {
 		t.Fatalf("with good bases: %+v", d)
 	}
@@ -109,7 +109,7 @@ func TestPruningKeepsWhatCanStillBeRestored(t *testing.T) {
 
 func TestFailedProofOutlastsItsSnapshotUntilAnotherOnePasses(t *testing.T) {
 	a := archiveWithBases(60, 80, 100)
-	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Reported: true, ArchiverReport: ArchiverReport{CaughtUp: true}}}
+	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Reported: true, CaughtUp: true}}
 	for _, tc := range []struct {
 		outcome VerificationOutcome
 		want    string
@@ -154,7 +154,7 @@ func TestUnreadableSnapshotsDisplaceNoReadableOne(t *testing.T) {
 // The operator was upgraded while the store was down. The new archiver has recorded a gap, and the old one has its changes.
 func TestAnArchiverWithTheOnlyCopyOfAGapStays(t *testing.T) {
 	a := archiveWithBases(60)
-	old := Archiver{Name: "old", Timeline: "c1", Outdated: true, Reported: true, ArchiverReport: ArchiverReport{Stored: 70, Spooling: true}}
+	old := Archiver{Name: "old", Timeline: "c1", Outdated: true, Reported: true, Stored: 70, Spooling: true}
 	answer := ArchiverReport{Stored: 900, CaughtUp: true, Gaps: []Gap{{After: Point{Revision: 70}, ResumedAt: 900}}}
 	a.Archivers = []Archiver{old, {Name: "new", Timeline: "c1", Reported: true, ArchiverReport: answer}}
 	if d := stopArchiver(a); d.Step != nil {
@@ -167,7 +167,7 @@ func TestAnArchiverWithTheOnlyCopyOfAGapStays(t *testing.T) {
 
 func TestNoBaseIsTakenThatADowngradeWouldMakeUnreadable(t *testing.T) {
 	a := archiveWithBases(60)
-	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Reported: true, ArchiverReport: ArchiverReport{CaughtUp: true}}}
+	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Reported: true, CaughtUp: true}}
 	a.Snapshots[0].Unreadable, a.Downgrading = true, true
 	if got := a.Archiving(a.NextRecord()); got.Reason != "SnapshotNeeded" || takeBase(a).Step != nil {
 		t.Errorf("during the downgrade: %+v and %+v", got, takeBase(a))

@@ -21,11 +21,11 @@ func describe(d Decision) string {
 }
 
 func fragmented(name string, id uint64, health plan.Health) plan.Member {
-	m := plan.Member{Name: name, ID: id}
-	m.Role = plan.Voter
-	m.Health = health
-	m.DBSize = 2000 << 20
-	m.DBInUse = 100 << 20
+	m := plan.Member{Name: name, ID: id,
+		Role:    plan.Voter,
+		Health:  health,
+		DBSize:  2000 << 20,
+		DBInUse: 100 << 20}
 	return m
 }
 
@@ -74,7 +74,7 @@ func TestMembersTakeTurnsInAnEtcdDefrag(t *testing.T) {
 	} {
 		r.Now = testNow
 		for _, name := range []string{"a", "b"} {
-			r.MemberRuns = append(r.MemberRuns, MemberRun{Member: name, Outcome: Pending, Result: Result{SizeBefore: 9 << 20}})
+			r.MemberRuns = append(r.MemberRuns, MemberRun{Member: name, Outcome: Pending, SizeBefore: 9 << 20})
 		}
 		if got := describe(Next(r)); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)

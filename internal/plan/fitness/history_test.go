@@ -30,7 +30,7 @@ func newCluster() *cluster {
 	c := &cluster{now: time.Unix(1_800_000_000, 0)}
 	for i, v := range []**voter{&c.a, &c.b, &c.c} {
 		*v = &voter{
-			Probe: Probe{Name: string(rune('a' + i)), ID: uint64(i + 1), Serves: true, Responds: true, ReadTook: time.Millisecond},
+			Name: string(rune('a' + i)), ID: uint64(i + 1), Serves: true, Responds: true, ReadTook: time.Millisecond,
 			counted: Sample{
 				HasLeader: true, Received: map[uint64]uint64{}, Trips: map[uint64]uint64{}, TripTime: map[uint64]time.Duration{},
 			},

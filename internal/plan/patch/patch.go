@@ -94,7 +94,7 @@ func Next(c Cluster) Decision {
 	case c.Target != "":
 		return c.followRollout()
 	case !c.Enabled && c.Version != "" && c.Version == c.Current:
-		return Decision{Record: Record{Version: c.Version, SpecVersion: c.SpecVersion}}
+		return Decision{Version: c.Version, SpecVersion: c.SpecVersion}
 	case !c.Enabled:
 		return Decision{}
 	case c.RunAfter == nil:

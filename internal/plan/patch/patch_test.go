@@ -19,7 +19,7 @@ type change func(*Cluster)
 // dueCluster returns a healthy cluster at the time of its daily run.
 func dueCluster(changes ...change) Cluster {
 	c := Cluster{
-		Record: Record{NextRun: midnight, SpecVersion: old}, Now: midnight, Enabled: true, Spec: old, Desired: old, Current: old, Newest: fixed,
+		NextRun: midnight, SpecVersion: old, Now: midnight, Enabled: true, Spec: old, Desired: old, Current: old, Newest: fixed,
 		RunAfter: func(t time.Time) time.Time { return t.Truncate(day).Add(day) },
 	}
 	for _, apply := range changes {

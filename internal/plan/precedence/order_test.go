@@ -15,7 +15,7 @@ func TestEachPlaceGoesToTheNamespaceWithTheFewestAndThenByRank(t *testing.T) {
 		held := map[string]int{"0": random.IntN(5), "1": random.IntN(5)}
 		var all []Ticket
 		for _, rank := range random.Perm(12) {
-			all = append(all, Ticket{Namespace: fmt.Sprint(random.IntN(4)), Priority: Priority{Rank: rank}})
+			all = append(all, Ticket{Namespace: fmt.Sprint(random.IntN(4)), Rank: rank})
 		}
 		left := all
 		places := maps.Clone(held)

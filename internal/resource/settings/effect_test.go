@@ -23,7 +23,7 @@ func TestFieldsTakeEffectAsTableSays(t *testing.T) {
 			continue // certificates change in stages, and rejected changes never reach a member
 		}
 		row, _ := settings.For(path)
-		before := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo", UID: "u"}}
+		before := &v1alpha2.EtcdCluster{Namespace: "default", Name: "demo", UID: "u"}
 		before.Spec.Version, before.Spec.Storage.Size = "3.6.16", apiresource.MustParse("1Gi")
 		m := resource.Member(before, resource.MemberIntent{Ordinal: 1, InitialMember: true})
 		after := before.DeepCopy()

@@ -62,8 +62,7 @@ func fields(t reflect.Type, path string) (all []string) {
 	if !isOwn(t) {
 		return []string{path}
 	}
-	for i := range t.NumField() {
-		field := t.Field(i)
+	for field := range t.Fields() {
 		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "-" { // the key of a Secret is a part of its reference
 			all = append(all, fields(field.Type, childPath(path, name))...)
 		}

@@ -24,7 +24,7 @@ func (r *deleteRecorder) Delete(ctx context.Context, o client.Object, options ..
 }
 
 func newPod() *corev1.Pod {
-	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "helper", UID: "observed"}}
+	return &corev1.Pod{Namespace: "ns", Name: "helper", UID: "observed"}
 }
 
 func TestDeleteTargetsTheObservedPodAndIsIdempotent(t *testing.T) {

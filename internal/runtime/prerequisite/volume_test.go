@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 )
@@ -34,7 +33,7 @@ func TestAPendingPVCExplainsWhyAPodHasNoNode(t *testing.T) {
 		"it is bound":                   {class: new("fsat"), bound: true, want: "0/3 nodes"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "data"}}
+			pvc := &corev1.PersistentVolumeClaim{Namespace: "prod", Name: "data"}
 			pvc.Spec.StorageClassName, pvc.Status.Phase = tt.class, corev1.ClaimPending
 			if tt.bound {
 				pvc.Status.Phase = corev1.ClaimBound
@@ -43,16 +42,15 @@ func TestAPendingPVCExplainsWhyAPodHasNoNode(t *testing.T) {
 				pvc.Annotations = map[string]string{annotationSelectedNode: tt.node}
 			}
 			api := kubetest.NewClient(pvc,
-				&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "fast"}, VolumeBindingMode: &immediate},
-				&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "late"}, VolumeBindingMode: &late},
+				&storagev1.StorageClass{Name: "fast", VolumeBindingMode: &immediate},
+				&storagev1.StorageClass{Name: "late", VolumeBindingMode: &late},
 			)
 			if tt.forbidden {
 				api = kubetest.Refuse[*storagev1.StorageClass](api, kubetest.Get, kubetest.Forbidden("storageclasses", "no permission"))
 			}
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "a"}}
-			pod.Spec.Volumes = []corev1.Volume{{Name: "state"}, {Name: "data", VolumeSource: corev1.VolumeSource{
-				PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"},
-			}}}
+			pod := &corev1.Pod{Namespace: "prod", Name: "a"}
+			pod.Spec.Volumes = []corev1.Volume{{Name: "state"}, {Name: "data",
+				PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}
 			got := ExplainUnscheduled(t.Context(), api, pod, "0/3 nodes")
 			if !strings.HasPrefix(got, tt.want) || strings.HasSuffix(tt.want, "nodes") && got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)

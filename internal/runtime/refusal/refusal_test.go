@@ -9,7 +9,6 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -22,7 +21,7 @@ import (
 
 func TestOnlyALastingRefusalOfARealWriteWarnsOnce(t *testing.T) {
 	g, now, recorder := NewWithT(t), time.Now(), events.NewFakeRecorder(10)
-	member := &v1alpha2.EtcdMember{ObjectMeta: metav1.ObjectMeta{Name: "demo-a"}, Spec: v1alpha2.EtcdMemberSpec{ClusterName: "demo"}}
+	member := &v1alpha2.EtcdMember{Name: "demo-a", Spec: v1alpha2.EtcdMemberSpec{ClusterName: "demo"}}
 	cache := kubetest.NewClientBuilder().WithObjects(member).Build()
 	writer := refusal.Watch(kubetest.Intercept(cache, func(kubetest.Request, func() error) error {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "demo-a", errors.New("no"))

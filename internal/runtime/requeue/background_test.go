@@ -13,7 +13,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
@@ -26,7 +25,7 @@ import (
 )
 
 func request(name string) reconcile.Request {
-	return reconcile.Request{NamespacedName: client.ObjectKey{Name: name}}
+	return reconcile.Request{Name: name}
 }
 
 // startWorker runs a controller with one worker, on the clock of synctest. When stop returns, a manager would release its Lease.
@@ -145,7 +144,7 @@ func TestNewDamageGoesBeforeRoutineWork(t *testing.T) {
 		q := priorityqueue.New[reconcile.Request]("")
 		defer q.ShutDown()
 		pod := func(name, damage string) client.Object {
-			return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, GenerateName: damage}}
+			return &corev1.Pod{Name: name, GenerateName: damage}
 		}
 		h := OnDamage(func(o client.Object) bool { return o.GetGenerateName() != "" }, watch.Itself)
 		q.Add(request("routine"))

@@ -16,7 +16,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
@@ -114,7 +113,7 @@ func TestHangingClustersDoNotDelayOthers(t *testing.T) {
 					priority = 0
 				}
 				q.(priorityqueue.PriorityQueue[reconcile.Request]).AddWithOpts(priorityqueue.AddOpts{Priority: &priority},
-					reconcile.Request{NamespacedName: types.NamespacedName{Name: strconv.Itoa(n)}})
+					reconcile.Request{Name: strconv.Itoa(n)})
 			}
 			return nil
 		})

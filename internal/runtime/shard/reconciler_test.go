@@ -14,7 +14,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/types"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/events"
@@ -29,7 +28,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
-var demo = reconcile.Request{NamespacedName: types.NamespacedName{Namespace: "ns", Name: "demo"}}
+var demo = reconcile.Request{Namespace: "ns", Name: "demo"}
 
 // world has the cluster demo and a snapshot of the same name.
 type world struct {
@@ -39,10 +38,10 @@ type world struct {
 }
 
 func newWorld(t *testing.T) world {
-	snapshot := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}}
+	snapshot := &v1alpha2.EtcdSnapshot{Namespace: "ns", Name: "demo"}
 	snapshot.Spec.ClusterRef.Name = "demo"
 	store := kubetest.NewClientBuilder().WithStatusSubresource(&v1alpha2.EtcdCluster{}).
-		WithObjects(snapshot, &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u1"}}).Build()
+		WithObjects(snapshot, &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "u1"}).Build()
 	return world{t, store, testingclock.NewFakeClock(time.Unix(1e9, 0))}
 }
 
@@ -75,7 +74,7 @@ func (w world) install(name, selector string) installation {
 	}
 	q := workqueue.NewTypedRateLimitingQueue(requeue.RateLimiter())
 	w.t.Cleanup(q.ShutDown)
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "system", Name: kube.LeaseOf(name)}}
+	lease := &coordinationv1.Lease{Namespace: "system", Name: kube.LeaseOf(name)}
 	lease.Spec.LeaseDurationSeconds = new(int32(60))
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), lease))
 	return installation{k, w, &Guard{shard: k, kind: reflect.TypeFor[*v1alpha2.EtcdSnapshot](), queue: q}, lease}
@@ -242,7 +241,7 @@ func TestShardThatMissesTheDeletionOfItsClusterWritesNothing(t *testing.T) {
 		kubetest.Must(t, second.write())
 
 		kubetest.Must(t, w.store.Delete(t.Context(), w.cluster()))
-		if c := (&v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "u2"}}); createdAgain {
+		if c := (&v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "u2"}); createdAgain {
 			kubetest.Must(t, w.store.Create(t.Context(), c))
 		}
 		w.run(40, first)
@@ -260,7 +259,7 @@ func TestOnlyClustersAtRestWaitAfterAStart(t *testing.T) {
 		c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Status: metav1.ConditionTrue}}
 		c.Status.Members = []v1alpha2.MemberSummary{{Name: "demo-a", Healthy: true, Role: v1alpha2.MemberRoleVoter}}
 		kubetest.Must(t, w.store.Status().Update(t.Context(), c))
-		if pod := (&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-a"}}); !lostPod {
+		if pod := (&corev1.Pod{Namespace: "ns", Name: "demo-a"}); !lostPod {
 			pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 			kubetest.Must(t, w.store.Create(t.Context(), pod))
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 func ticket(n int) Ticket {
-	return Ticket{Key: types.NamespacedName{Name: fmt.Sprint(n)}, Priority: precedence.Priority{Rank: -n}}
+	return Ticket{Key: types.NamespacedName{Name: fmt.Sprint(n)}, Rank: -n}
 }
 
 func newLine(places int, work Work, now func() time.Time) *Limiter {

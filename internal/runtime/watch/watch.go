@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -22,7 +21,7 @@ func ByLabel(label string) handler.MapFunc {
 		if name == "" {
 			return nil
 		}
-		return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: name}}}
+		return []reconcile.Request{{Namespace: o.GetNamespace(), Name: name}}
 	}
 }
 
@@ -32,7 +31,7 @@ func ByCluster(ctx context.Context, o client.Object) []reconcile.Request {
 		return named
 	}
 	if owner := metav1.GetControllerOf(o); owner != nil && owner.Kind == "EtcdCluster" {
-		return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: owner.Name}}}
+		return []reconcile.Request{{Namespace: o.GetNamespace(), Name: owner.Name}}
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (a Archive) PlanProof(ctx context.Context, timeline string, revision int64)
 	if last.Last < revision {
 		return Plan{}, targetErrorf(ErrAfterEnd, "the segments reach revision %d, and the snapshot has %d", last.Last, revision)
 	}
-	summary := TimelineSummary{Timeline: Timeline{ID: timeline}, Bases: earlier, End: last.Point()}
+	summary := TimelineSummary{ID: timeline, Bases: earlier, End: last.Point()}
 	p, err := a.resolveIn(ctx, summary, Target{Revision: revision})
 	if errors.Is(err, ErrGap) {
 		return Plan{}, fmt.Errorf("%w: a gap lies between them", ErrNothingToProve)

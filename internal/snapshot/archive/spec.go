@@ -104,7 +104,7 @@ func (a Archive) NewestSpec(ctx context.Context, o TimelineSummary, known Record
 		return known, err
 	}
 	for _, b := range o.Bases {
-		all = append(all, storedSpec{Object: store.Object{Name: b.name()}, from: b.Point})
+		all = append(all, storedSpec{Name: b.name(), from: b.Point})
 	}
 	if len(all) == 0 {
 		return RecordedSpec{}, nil

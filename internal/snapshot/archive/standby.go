@@ -14,7 +14,7 @@ import (
 func NewerThanStandby(
 	cluster string, st *v1alpha2.StandbyStatus, snapshots []v1alpha2.EtcdSnapshot, archived []TimelineSummary,
 ) []v1alpha2.ArchivePoint {
-	own := TimelineSummary{Timeline: Timeline{ID: st.Reached.Timeline, Start: st.Reached.Time.Time}}
+	own := TimelineSummary{ID: st.Reached.Timeline, Start: st.Reached.Time.Time}
 	if since := st.Comparison.Since; since != nil {
 		own.Start = since.Time
 	}
@@ -38,7 +38,7 @@ func savedTimelines(cluster string, snapshots []v1alpha2.EtcdSnapshot) (all []Ti
 		s := &snapshots[i]
 		if a := s.Status.Artifact; s.Spec.ClusterRef.Name == cluster && a != nil && a.ClusterID != "" && s.Status.CompletedAt != nil {
 			end := Point{Timeline: a.ClusterID, Revision: a.Revision, Time: s.Status.CompletedAt.Time}
-			all = append(all, TimelineSummary{Timeline: Timeline{ID: a.ClusterID}, End: end, Ended: true})
+			all = append(all, TimelineSummary{ID: a.ClusterID, End: end, Ended: true})
 		}
 	}
 	return all

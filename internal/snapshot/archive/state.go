@@ -77,7 +77,7 @@ func (a Archive) readState(ctx context.Context, p Plan, db *database.Reader, vis
 		return state{}, targetErrorf(ErrBeforeStart, "the snapshot has revision %d, which is after the target %d", db.Revision, p.Revision)
 	}
 	s := stateReader{
-		state: state{auth: authOf(db)}, plan: p, base: Point{Timeline: p.Timeline, Revision: db.Revision, Time: p.Base.Time},
+		auth: authOf(db), plan: p, base: Point{Timeline: p.Timeline, Revision: db.Revision, Time: p.Base.Time},
 		compactor: newCompactor(p.Revision), tracker: newLeaseTracker(), visit: a.limitRows(p, visit),
 	}
 	r := reverseReplay{base: s.base, target: p.Revision, onChange: s.addChange, onSample: s.addSample}

@@ -88,7 +88,7 @@ type pendingChange struct {
 }
 
 func (s *session) prepare(ctx context.Context, fail func(error), lookups *errgroup.Group, events []etcd.Event) *pendingChange {
-	a := &pendingChange{Change: archive.Change{Revision: events[0].ModRevision, Rows: make([]archive.Row, len(events))}}
+	a := &pendingChange{Revision: events[0].ModRevision, Rows: make([]archive.Row, len(events))}
 	for i, e := range events {
 		a.Rows[i] = rowOf(e)
 		if e.Lease == 0 {

@@ -43,9 +43,8 @@ func connectAzure(_ context.Context, at v1alpha2.SnapshotLocation, access Access
 		return nil, err
 	}
 	address := endpoint.JoinPath(at.Azure.Container).String()
-	options := &container.ClientOptions{ClientOptions: azcore.ClientOptions{
-		Transport: httpClient, Retry: policy.RetryOptions{MaxRetries: cloudAttempts - 1},
-	}}
+	options := &container.ClientOptions{
+		Transport: httpClient, Retry: policy.RetryOptions{MaxRetries: cloudAttempts - 1}}
 	var a azure
 	switch key, sas := access.value(task.AzureKey), access.value(task.AzureSASToken); {
 	case at.Azure.WorkloadIdentity != nil:

@@ -39,7 +39,7 @@ type podIdentity struct {
 // newPodIdentity returns a podIdentity that trusts the system CAs, because the store's CA does not cover the cloud's identity endpoints.
 func newPodIdentity(region string) *podIdentity {
 	client := &http.Client{Timeout: identityTimeout, Transport: &http.Transport{Proxy: unlessOnNode(http.ProxyFromEnvironment)}}
-	return &podIdentity{IAM: credentials.IAM{Client: client, Region: region}, pause: identityPause}
+	return &podIdentity{Client: client, Region: region, pause: identityPause}
 }
 
 // unlessOnNode keeps requests for the node's own services from a proxy, which would see the Pod's token and answer for its own host.
@@ -79,7 +79,7 @@ func (s secretProvider) RetrieveWithCredContext(*credentials.CredContext) (crede
 }
 
 func (s secretProvider) Retrieve() (credentials.Value, error) {
-	creds := credentials.Static{Value: credentials.Value{SignerType: credentials.SignatureV4}}
+	creds := credentials.Static{SignerType: credentials.SignatureV4}
 	for key, value := range map[string]*string{
 		task.S3AccessKey: &creds.AccessKeyID, task.S3SecretKey: &creds.SecretAccessKey, task.S3SessionToken: &creds.SessionToken,
 	} {

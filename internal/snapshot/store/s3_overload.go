@@ -53,8 +53,7 @@ func isOverloaded(err error) bool {
 // isUnavailable reports whether the connection to the store failed, or the store had an internal error. A store may send an
 // internal error with the HTTP status 200, if it has already begun to assemble an object.
 func isUnavailable(err error) bool {
-	var response minio.ErrorResponse
-	if errors.As(err, &response) {
+	if response, ok := errors.AsType[minio.ErrorResponse](err); ok {
 		return response.StatusCode == http.StatusInternalServerError || response.Code == "InternalError"
 	}
 	var connection net.Error

@@ -146,7 +146,7 @@ func TestForeignFilesAreNotOverwritten(t *testing.T) {
 			if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData("data")); err == nil {
 				t.Error("the data was written")
 			}
-			_ = v.Delete(t.Context(), &ObjectInfo{OwnerMetadata: OwnerMetadata{UID: ownUID}}) // succeeds if there is only a record
+			_ = v.Delete(t.Context(), &ObjectInfo{UID: ownUID}) // succeeds if there is only a record
 			_ = v.Clean(t.Context(), ownUID)
 			if got := v.mustRead(t, tc.path); got != tc.data {
 				t.Errorf("the file was changed to %q", got)

@@ -3,8 +3,6 @@ package task_test
 import (
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -34,7 +32,7 @@ func TestTheExactPlaceIsTheNameBelowThePrefix(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := &v1alpha2.EtcdSnapshot{
-				ObjectMeta: metav1.ObjectMeta{Name: "now"}, Spec: v1alpha2.EtcdSnapshotSpec{Destination: tc.destination},
+				Name: "now", Spec: v1alpha2.EtcdSnapshotSpec{Destination: tc.destination},
 			}
 			if tc.zstd {
 				s.Spec.Compression = v1alpha2.CompressionZstd

@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/rand"
 )
 
@@ -21,7 +20,7 @@ func (b *Bed) SharedVolumes(t testing.TB, n int) (class string, err error) {
 	class = "shared-" + rand.String(5)
 	mode := storagev1.VolumeBindingImmediate
 	made := &storagev1.StorageClass{
-		ObjectMeta: metav1.ObjectMeta{Name: class}, Provisioner: "kubernetes.io/no-provisioner", VolumeBindingMode: &mode,
+		Name: class, Provisioner: "kubernetes.io/no-provisioner", VolumeBindingMode: &mode,
 	}
 	if err := b.Create(t.Context(), made); err != nil {
 		return "", fmt.Errorf("create StorageClass: %w", err)
@@ -54,7 +53,7 @@ func (b *Bed) sharedVolume(t testing.TB, class, name string) error {
 		return fmt.Errorf("make shared volume writable: %w", err)
 	}
 	v := &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Name: name,
 		Spec: corev1.PersistentVolumeSpec{
 			StorageClassName: class, PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimRetain,
 			AccessModes:            []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},

@@ -13,7 +13,6 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -84,7 +83,7 @@ func (s *Bucket) Secret(namespace string) (*corev1.Secret, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the CA of the S3 server: %w", err)
 	}
-	return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "s3"}, Data: map[string][]byte{
+	return &corev1.Secret{Namespace: namespace, Name: "s3", Data: map[string][]byte{
 		"AWS_ACCESS_KEY_ID":     []byte(s.access["AWS_ACCESS_KEY_ID"]),
 		"AWS_SECRET_ACCESS_KEY": []byte(s.access["AWS_SECRET_ACCESS_KEY"]),
 		"ca.crt":                ca,

@@ -15,7 +15,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/rand"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/ptr"
@@ -72,7 +71,7 @@ type disks struct {
 // start creates the StorageClass. Until the test ends, it calls provide with the existing volumes, to create those that are missing.
 func (d *disks) start(t testing.TB, provisioner string, provide func(context.Context, []corev1.PersistentVolume) error) {
 	t.Helper()
-	class := &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: d.class}, Provisioner: provisioner, VolumeBindingMode: &d.mode}
+	class := &storagev1.StorageClass{Name: d.class, Provisioner: provisioner, VolumeBindingMode: &d.mode}
 	if err := d.bed.Create(t.Context(), class); err != nil {
 		t.Fatalf("create StorageClass: %v", err)
 	}
@@ -163,7 +162,7 @@ func (d *disks) root(volume string) string { return filepath.Join(d.bed.home, "v
 func (d *disks) nextVolume(size apiresource.Quantity, label string, values ...string) *corev1.PersistentVolume {
 	name := fmt.Sprintf("%s-%d", d.class, len(d.made))
 	return &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{labelClass: d.class}},
+		Name: name, Labels: map[string]string{labelClass: d.class},
 		Spec: corev1.PersistentVolumeSpec{
 			StorageClassName: d.class, PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimRetain,
 			AccessModes:            []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
@@ -194,6 +193,6 @@ func (d *disks) create(ctx context.Context, v *corev1.PersistentVolume) error {
 
 func (d *disks) remove(ctx context.Context, volume string) error {
 	_ = syscall.Unmount(d.root(volume), syscall.MNT_DETACH) // if a mount stays, RemoveAll reports it
-	err := d.bed.Delete(ctx, &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: volume}})
+	err := d.bed.Delete(ctx, &corev1.PersistentVolume{Name: volume})
 	return errors.Join(client.IgnoreNotFound(err), os.RemoveAll(d.root(volume)))
 }

@@ -22,7 +22,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -195,14 +194,14 @@ func (b *Bed) FindLeakedSecrets(ctx context.Context) error {
 
 // fetchOperatorMetrics reads the metrics of an operator Pod. It creates a temporary ServiceAccount that may read them.
 func (b *Bed) fetchOperatorMetrics(ctx context.Context, p *corev1.Pod) (string, error) {
-	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{GenerateName: "e2e-metrics-", Namespace: p.Namespace}}
+	account := &corev1.ServiceAccount{GenerateName: "e2e-metrics-", Namespace: p.Namespace}
 	if err := b.Create(ctx, account); err != nil {
 		return "", fmt.Errorf("create ServiceAccount: %w", err)
 	}
 	bind := &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: account.Name},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: operatorName + "-metrics-reader"},
-		Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: account.Namespace, Name: account.Name}},
+		Name:     account.Name,
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: operatorName + "-metrics-reader"},
+		Subjects: []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: account.Namespace, Name: account.Name}},
 	}
 	err := b.Create(ctx, bind)
 	defer func() { _ = errors.Join(b.Delete(ctx, bind), b.Delete(ctx, account)) }()

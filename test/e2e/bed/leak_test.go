@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestSecretsAreFoundInAnyEncoding(t *testing.T) {
@@ -28,7 +27,7 @@ func TestSecretsAreFoundInAnyEncoding(t *testing.T) {
 	const password = "correct horse battery"
 	var c SecretValues
 	c.Keep(&corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"},
+		Namespace: "shop", Name: "db",
 		Data: map[string][]byte{
 			"tls.key": text, "password": []byte(password), "tls.crt": []byte("a public certificate"), "username": []byte("administrator"),
 			"theme": []byte("blue"),

@@ -12,7 +12,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -28,11 +27,10 @@ const waitLimit = 10 * time.Minute
 // if keys or passwords appear outside of Secrets.
 func (b *Bed) Namespace(t testing.TB) string {
 	t.Helper()
-	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
+	ns := &corev1.Namespace{
 		GenerateName: "e2e-",
 		Labels:       map[string]string{"pod-security.kubernetes.io/enforce": "restricted"},
-		Annotations:  map[string]string{"test": t.Name()},
-	}}
+		Annotations:  map[string]string{"test": t.Name()}}
 	if err := b.Create(t.Context(), ns); err != nil {
 		t.Fatalf("create namespace: %v", err)
 	}

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -100,7 +99,7 @@ func (b *Bed) NodeFree(ctx context.Context, node string) (bool, error) {
 
 // DeleteNode deletes the Node object. The node's kubelet would recreate it if it were running.
 func (b *Bed) DeleteNode(ctx context.Context, node string) error {
-	return client.IgnoreNotFound(b.Delete(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}}))
+	return client.IgnoreNotFound(b.Delete(ctx, &corev1.Node{Name: node}))
 }
 
 // TaintOutOfService adds the taint with which administrators confirm that a node is shut down and writes nothing any more.

@@ -10,7 +10,6 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -69,7 +68,7 @@ func (b *Bed) KillOperator(ctx context.Context) (string, error) {
 	// acquire either Lease before both are free.
 	free := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"holderIdentity":""}}`))
 	for _, name := range []string{formerLease, operatorLease} {
-		lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: name}}
+		lease := &coordinationv1.Lease{Namespace: pod.Namespace, Name: name}
 		if err := b.Patch(ctx, lease, free); client.IgnoreNotFound(err) != nil {
 			return "", fmt.Errorf("clear the Lease %s of %s: %w", name, pod.Name, err)
 		}

@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -20,7 +19,7 @@ func (b *Bed) LeaveRoomForVolumes(t testing.TB, namespace string, n int) (lift f
 		t.Fatalf("count claims: %v", err)
 	}
 	quota := &corev1.ResourceQuota{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "volumes"},
+		Namespace: namespace, Name: "volumes",
 		Spec: corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{
 			corev1.ResourcePersistentVolumeClaims: *apiresource.NewQuantity(int64(len(claims.Items)+n), apiresource.DecimalSI),
 		}},

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -145,11 +144,9 @@ var secretName = regexp.MustCompile(`^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$`)
 // request returns the Secret that requests the certificate. It has no data.
 func (a *certificateOptions) request() *corev1.Secret {
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: a.key.Namespace, Name: a.key.Name,
-			Labels:      map[string]string{v1alpha2.LabelClientCertificateOf: a.cluster.Name},
-			Annotations: map[string]string{v1alpha2.AnnotationCommonName: a.name},
-		},
+		Namespace: a.key.Namespace, Name: a.key.Name,
+		Labels:      map[string]string{v1alpha2.LabelClientCertificateOf: a.cluster.Name},
+		Annotations: map[string]string{v1alpha2.AnnotationCommonName: a.name},
 	}
 }
 

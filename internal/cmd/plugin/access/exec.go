@@ -29,7 +29,7 @@ type runner struct {
 }
 
 func execCommand(s *cli.Session) *cobra.Command {
-	r := &runner{Target: cli.Target{Session: s, AnyUser: true}}
+	r := &runner{Session: s, AnyUser: true}
 	cmd := &cobra.Command{
 		Use:   "exec CLUSTER -- ARGUMENTS...",
 		Short: "Run etcdctl in a healthy member, for example to read keys",

@@ -21,7 +21,7 @@ import (
 )
 
 func shellCommand(s *cli.Session) *cobra.Command {
-	r := &runner{Target: cli.Target{Session: s, AnyUser: true}}
+	r := &runner{Session: s, AnyUser: true}
 	return &cobra.Command{
 		Use:   "shell CLUSTER",
 		Short: "Run etcdctl commands interactively",

@@ -80,8 +80,8 @@ func (q *search) view(ctx context.Context) (cli.Result, error) {
 	if err != nil {
 		return cli.Result{}, err
 	}
-	for i := len(summaries) - 1; i >= 0; i-- {
-		segments, err := q.segmentsOf(ctx, a, summaries[i].ID)
+	for _, summarie := range slices.Backward(summaries) {
+		segments, err := q.segmentsOf(ctx, a, summarie.ID)
 		if err == nil {
 			err = q.read(ctx, a, segments)
 		}
@@ -134,7 +134,7 @@ func (q *search) read(ctx context.Context, a archive.Archive, segments []archive
 }
 
 func (q *search) add(timeline string, c archive.Change) {
-	found := change{Point: archive.Point{Timeline: timeline, Revision: c.Revision, Time: c.Time}, Late: c.Delayed}
+	found := change{Timeline: timeline, Revision: c.Revision, Time: c.Time, Late: c.Delayed}
 	for _, row := range c.Rows {
 		kv, _ := row.Decode() // cannot fail: the row was validated when the segment was read
 		switch {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -89,7 +88,7 @@ func (c *createOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: c.cluster.Namespace, Name: c.name}, Spec: spec}
+	o := &v1alpha2.EtcdSnapshot{Namespace: c.cluster.Namespace, Name: c.name, Spec: spec}
 	if o.Name == "" {
 		o.Name = c.cluster.Name + "-" + c.Clock.Now().UTC().Format("20060102-150405")
 	}

@@ -89,7 +89,7 @@ func noSnapshotsMessage(namespace, cluster string) string {
 
 // listSnapshots lists the snapshots of a cluster, or all if cluster is empty.
 func listSnapshots(ctx context.Context, from client.Reader, namespace, cluster string) (SnapshotList, error) {
-	list := SnapshotList{TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "SnapshotList"}, Items: []Snapshot{}, Schedules: []Schedule{}}
+	list := SnapshotList{APIVersion: cli.Schema, Kind: "SnapshotList", Items: []Snapshot{}, Schedules: []Schedule{}}
 	var snapshots v1alpha2.EtcdSnapshotList
 	if err := from.List(ctx, &snapshots, client.InNamespace(namespace)); err != nil {
 		return list, fmt.Errorf("list EtcdSnapshots: %w", err)

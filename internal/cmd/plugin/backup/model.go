@@ -84,8 +84,8 @@ var unavailablePhases = map[string]string{
 // SnapshotOf describes an EtcdSnapshot.
 func SnapshotOf(s *v1alpha2.EtcdSnapshot) Snapshot {
 	out := Snapshot{
-		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "Snapshot"},
-		Name:     s.Name, Namespace: s.Namespace, Cluster: s.Spec.ClusterRef.Name, Schedule: s.Labels[v1alpha2.LabelSchedule],
+		APIVersion: cli.Schema, Kind: "Snapshot",
+		Name: s.Name, Namespace: s.Namespace, Cluster: s.Spec.ClusterRef.Name, Schedule: s.Labels[v1alpha2.LabelSchedule],
 		Phase:     cmp.Or(string(s.Status.Phase), string(v1alpha2.SnapshotPending)),
 		CreatedAt: s.CreationTimestamp, EndedAt: s.Status.CompletedAt, Attempts: s.Status.Attempts,
 		URI: task.URI(task.LocationOf(s)), Artifact: s.Status.Artifact, Verification: s.Status.Verification,

@@ -251,7 +251,7 @@ func (r *scheduleOptions) find(ctx context.Context, kube client.Client) (*v1alph
 	if r.every == 0 && r.cron == "" {
 		return nil, errors.New("a new schedule needs an interval or a cron expression: add --every 6h, or --cron \"0 2 * * *\"")
 	}
-	created := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: r.cluster.Namespace, Name: r.name}}
+	created := &v1alpha2.EtcdSnapshotSchedule{Namespace: r.cluster.Namespace, Name: r.name}
 	if created.Name == "" {
 		created.Name = r.cluster.Name
 	}

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -30,7 +29,7 @@ const liveAtOnce = 10
 
 // examineAll checks the cluster that an argument names, or all of the namespace or of all namespaces.
 func examineAll(ctx context.Context, s *cli.Session, args []string, all, live bool) (ReportList, error) {
-	list := ReportList{TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "DiagnosisList"}, Items: []Report{}, allNamespaces: all}
+	list := ReportList{APIVersion: cli.Schema, Kind: "DiagnosisList", Items: []Report{}, allNamespaces: all}
 	obs, err := s.NewObserver()
 	switch {
 	case err != nil:

@@ -25,7 +25,7 @@ type defragOptions struct {
 }
 
 func defragCommand(s *cli.Session) *cobra.Command {
-	m := &defragOptions{Target: cli.Target{Session: s}}
+	m := &defragOptions{Session: s}
 	cmd := m.Command("defrag CLUSTER", "Defragment the members, to reclaim disk space",
 		`Defragment the members, to reclaim disk space: one at a time, and the leader last, after a leadership transfer.
 A member serves no requests while it is defragmented. The duration grows with its data.

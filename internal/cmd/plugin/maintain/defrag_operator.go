@@ -9,7 +9,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -31,7 +30,7 @@ const (
 
 // prepareEtcdDefrag builds an EtcdDefrag and validates it with a dry run. It returns an error if the operator cannot do the work.
 func (m *defragOptions) prepareEtcdDefrag(ctx context.Context, kube client.Client, o *remote.Observation) (*v1alpha2.EtcdDefrag, error) {
-	defrag := &v1alpha2.EtcdDefrag{ObjectMeta: metav1.ObjectMeta{Namespace: o.Cluster.Namespace, GenerateName: o.Cluster.Name + "-"}}
+	defrag := &v1alpha2.EtcdDefrag{Namespace: o.Cluster.Namespace, GenerateName: o.Cluster.Name + "-"}
 	defrag.Spec = v1alpha2.EtcdDefragSpec{Rule: &v1alpha2.DefragRule{All: true}, TTLSecondsAfterFinished: new(int32(defragTTLSeconds))}
 	defrag.Spec.ClusterRef.Name = o.Cluster.Name
 	if m.Pod != "" {

@@ -46,7 +46,7 @@ type revokeOptions struct {
 }
 
 func revokeLeasesCommand(s *cli.Session) *cobra.Command {
-	m := &revokeOptions{Target: cli.Target{Session: s}}
+	m := &revokeOptions{Session: s}
 	cmd := m.Command("revoke-leases CLUSTER", "Revoke idle leases that have no keys",
 		`Revoke idle leases that have no keys. A client that grants leases and never revokes them can fill the database, and no
 compaction frees them. Stop that client first. The command also works during NOSPACE.

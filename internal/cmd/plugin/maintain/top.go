@@ -204,7 +204,7 @@ func readCounters(ctx context.Context, m *cli.Target, o *remote.Observation) (ma
 }
 
 func loadOf(o *remote.Observation, before, now map[string]etcd.Counters) ClusterLoad {
-	load := ClusterLoad{TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "ClusterLoad"}, Name: o.Cluster.Name, Members: []MemberLoad{}}
+	load := ClusterLoad{APIVersion: cli.Schema, Kind: "ClusterLoad", Name: o.Cluster.Name, Members: []MemberLoad{}}
 	milliseconds := func(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		earlier, known := before[name]

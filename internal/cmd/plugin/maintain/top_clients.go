@@ -78,7 +78,7 @@ func showClients(ctx context.Context, s *cli.Session, name string, f topFlags) e
 	}
 	clients := firstOf(groupBySender(logs.requests, book), f.limit)
 	load := ClientLoad{
-		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "ClientLoad"}, Name: c.Name,
+		APIVersion: cli.Schema, Kind: "ClientLoad", Name: c.Name,
 		SinceSeconds: int64(f.since.Seconds()), SlowMilliseconds: float64(logs.slow) / float64(time.Millisecond),
 		Clients: clients, Notes: append(logs.notes, book.explain(clients)...),
 	}

@@ -61,7 +61,7 @@ func showWrites(ctx context.Context, m *cli.Target, args []string, f topFlags) e
 		return fmt.Errorf("watch the keys of %s: %w", from.Object.Name, err)
 	}
 	load := KeyLoad{
-		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "KeyLoad"}, Name: o.Cluster.Name, Member: from.Object.Name,
+		APIVersion: cli.Schema, Kind: "KeyLoad", Name: o.Cluster.Name, Member: from.Object.Name,
 		Seconds: w.took.Seconds(), Total: w.total, Directories: busiest(w.directories, f.limit), Keys: busiest(w.keys, f.limit), Notes: w.notes,
 	}
 	return m.Print(cli.Result{Text: load.Text, Object: load}, f.output)

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
@@ -27,7 +26,7 @@ type usageOptions struct {
 }
 
 func usageCommand(s *cli.Session) *cobra.Command {
-	m := &usageOptions{Target: cli.Target{Session: s}}
+	m := &usageOptions{Session: s}
 	cmd := m.Command("usage CLUSTER", "Show what takes the space in the database",
 		`Show what takes the space in the database, and how to get more. The command reads all keys from a follower, page by page,
 and prints no values. It has four tables:
@@ -54,7 +53,7 @@ func (m *usageOptions) run(ctx context.Context, o *remote.Observation) error {
 		return err
 	}
 	u := &Usage{
-		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "Usage"}, Name: o.Cluster.Name, Member: from.Object.Name,
+		APIVersion: cli.Schema, Kind: "Usage", Name: o.Cluster.Name, Member: from.Object.Name,
 		Prefix: escapeKey(m.prefix), Directories: []KeyGroup{}, Largest: []KeySize{}, MostRewritten: []KeySize{},
 	}
 	keys, err := m.readKeys(ctx, from, u)

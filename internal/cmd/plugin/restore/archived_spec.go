@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -35,7 +34,7 @@ func (r *restoreOptions) useArchivedSpec(ctx context.Context) error {
 	if spec.Version == "" {
 		spec.Version = r.versionFor(ctx, record.Artifact.EtcdVersion)
 	}
-	r.takeSpec(&v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: origin.Namespace, Name: origin.Name}, Spec: *spec})
+	r.takeSpec(&v1alpha2.EtcdCluster{Namespace: origin.Namespace, Name: origin.Name, Spec: *spec})
 	r.note("the spec is that of %s, as recorded in the archive; it does not include schedules", origin)
 	if tls := r.cluster.Spec.TLS; tls != nil {
 		r.replaceCertificates(ctx, tls)
@@ -92,7 +91,7 @@ func (r *restoreOptions) replacePassword(ctx context.Context, user string, ref *
 	if i < 0 {
 		i = len(r.passwords)
 		r.passwords = append(r.passwords, &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: r.cluster.Namespace, Name: ref.Name}, Data: map[string][]byte{},
+			Namespace: r.cluster.Namespace, Name: ref.Name, Data: map[string][]byte{},
 		})
 	}
 	r.passwords[i].Data[resource.PasswordKey(key)] = []byte(rand.Text())

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
@@ -58,8 +57,8 @@ example after a backup tool has recreated it, keeps its spec and bootstraps from
 				return err
 			}
 			r.cluster = &v1alpha2.EtcdCluster{
-				TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster"},
-				ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name},
+				APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster",
+				Namespace: key.Namespace, Name: key.Name,
 			}
 			return r.dispatch(cmd.Context())
 		},

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -116,7 +115,7 @@ func (r *recoverOptions) checkOriginal(ctx context.Context, original types.Names
 func (r *recoverOptions) restoreOfCopy(original string) *restoreOptions {
 	return &restoreOptions{
 		Session: r.Session, kube: r.kube, likeCluster: original, isDrill: true, apply: true,
-		cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}},
+		cluster: &v1alpha2.EtcdCluster{Namespace: r.key.Namespace, Name: r.key.Name},
 		adjust: func(spec *v1alpha2.EtcdClusterSpec) { // the copy has no clients, and leaves nothing behind
 			spec.ClientService = nil
 			spec.ExposeWithoutAuthentication = false
@@ -127,7 +126,7 @@ func (r *recoverOptions) restoreOfCopy(original string) *restoreOptions {
 
 // deleteCopy cleans up after a drill, and adds to failure whether the copy was deleted.
 func (r *recoverOptions) deleteCopy(ctx context.Context, failure error) error {
-	copied := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}}
+	copied := &v1alpha2.EtcdCluster{Namespace: r.key.Namespace, Name: r.key.Name}
 	if err := client.IgnoreNotFound(r.kube.Delete(ctx, copied)); err != nil {
 		return errors.Join(failure, fmt.Errorf("the copy may still exist: delete EtcdCluster %s: %w", r.key.Name, err))
 	}
@@ -217,7 +216,7 @@ func (r *recoverOptions) destroyMajority(ctx context.Context) error {
 		if err := r.annotate(ctx, pvc, resource.PVCNameOf(&m), v1alpha2.AnnotationAllowDeletion, "true"); err != nil {
 			return err
 		}
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: m.Name}}
+		pod := &corev1.Pod{Namespace: m.Namespace, Name: m.Name}
 		if err := errors.Join(r.kube.Delete(ctx, pvc), r.kube.Delete(ctx, pod, client.GracePeriodSeconds(0))); err != nil {
 			return fmt.Errorf("destroy %s: %w", m.Name, err)
 		}

@@ -48,12 +48,12 @@ func TestTheCopyOfADrillLeavesNoVolumes(t *testing.T) {
 func TestADrillDeletesJustEnoughVolumesToLoseTheQuorum(t *testing.T) {
 	g := NewWithT(t)
 	for members, survivors := range map[int]int{2: 1, 3: 1, 4: 2, 5: 2} {
-		c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo-drill"}}
+		c := &v1alpha2.EtcdCluster{Name: "demo-drill"}
 		c.Status.QuorumLoss = &v1alpha2.QuorumLossStatus{Permanent: true, Data: &v1alpha2.RecoveryData{}}
 		objects := []client.Object{c}
 		for i := range members {
 			m := metav1.ObjectMeta{Name: fmt.Sprint(c.Name, i), Labels: map[string]string{v1alpha2.LabelCluster: c.Name}}
-			pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: resource.PVCName(m.Name)}}
+			pvc := &corev1.PersistentVolumeClaim{Name: resource.PVCName(m.Name)}
 			objects = append(objects, &v1alpha2.EtcdMember{ObjectMeta: m}, &corev1.Pod{ObjectMeta: m}, pvc)
 		}
 		r := &recoverOptions{Session: &cli.Session{}, kube: kubetest.NewClient(objects...), key: client.ObjectKeyFromObject(c)}

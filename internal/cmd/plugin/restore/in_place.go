@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -245,9 +244,8 @@ func (r *restoreOptions) planSafetySnapshot(ctx context.Context, preview *recove
 		return nil
 	}
 	preview.safetySnapshotNote = ". The command first takes a snapshot of it"
-	return &v1alpha2.EtcdSnapshot{Spec: spec, ObjectMeta: metav1.ObjectMeta{
-		Namespace: c.Namespace, Name: c.Name + beforeRestore + r.Clock.Now().UTC().Format("20060102-150405"),
-	}}
+	return &v1alpha2.EtcdSnapshot{Spec: spec,
+		Namespace: c.Namespace, Name: c.Name + beforeRestore + r.Clock.Now().UTC().Format("20060102-150405")}
 }
 
 // takeSafetySnapshot takes the snapshot o, unless that is nil.

@@ -13,15 +13,14 @@ import (
 func TestTheChoiceOfVolumesSaysWhoUsesThem(t *testing.T) {
 	var pvcs []corev1.PersistentVolumeClaim
 	for _, member := range []string{"a", "b", "c"} {
-		pvcs = append(pvcs, corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+		pvcs = append(pvcs, corev1.PersistentVolumeClaim{
 			Name:        "data-" + member,
 			Labels:      map[string]string{v1alpha2.LabelCluster: "demo", v1alpha2.LabelClusterUID: member},
-			Annotations: map[string]string{v1alpha2.AnnotationMemberID: member},
-		}})
+			Annotations: map[string]string{v1alpha2.AnnotationMemberID: member}})
 	}
 	_, err := lastVolumes(pvcs, []v1alpha2.EtcdMember{
-		{ObjectMeta: metav1.ObjectMeta{Name: "b"}},
-		{ObjectMeta: metav1.ObjectMeta{Name: "c", OwnerReferences: []metav1.OwnerReference{{Controller: new(true)}}}},
+		{Name: "b"},
+		{Name: "c", OwnerReferences: []metav1.OwnerReference{{Controller: new(true)}}},
 	}, "demo")
 	for member, use := range map[string]string{"a": "not in use", "b": "orphaned members", "c": "the current cluster"} {
 		if want := use + ": --from volume/data-" + member; err == nil || !strings.Contains(err.Error(), want) {

@@ -88,8 +88,8 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		secured, _ = resource.WantsTLS(c, resource.ClientPlane)
 	}
 	s := Cluster{
-		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "ClusterStatus"},
-		Name:     c.Name, Namespace: c.Namespace,
+		APIVersion: cli.Schema, Kind: "ClusterStatus",
+		Name: c.Name, Namespace: c.Namespace,
 		Source: FromStatus, StatusAgeSeconds: statusAgeSeconds(c, now),
 		MembersDesired: remote.DesiredMembers(c), MembersReady: int(st.ReadyMembers),
 		Version: cmp.Or(st.Version, resource.WantedVersion(c)), ClusterID: st.ClusterID, Leader: st.Leader,
@@ -180,7 +180,7 @@ func PublishedSummary(c *v1alpha2.EtcdCluster) Operator {
 	if ready == nil || c.Status.ObservedGeneration == 0 {
 		return Operator{Behind: "the operator has not seen this cluster yet: it may still be starting, or not be running"}
 	}
-	o := Operator{Summary: Summary{Outlook: progress.Progressing.String(), Reason: ready.Reason, Message: ready.Message}}
+	o := Operator{Outlook: progress.Progressing.String(), Reason: ready.Reason, Message: ready.Message}
 	switch {
 	case ready.Status == metav1.ConditionTrue:
 		o.Outlook = progress.Ready.String()

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
@@ -144,8 +143,8 @@ func listView(s *cli.Session, obs *remote.Observer, namespace string, all bool) 
 			return cli.Result{}, err
 		}
 		list := ClusterList{
-			TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "ClusterStatusList"},
-			Items:    make([]Cluster, len(found)),
+			APIVersion: cli.Schema, Kind: "ClusterStatusList",
+			Items: make([]Cluster, len(found)),
 		}
 		worst, absences := Healthy, map[string]time.Duration{}
 		for i := range found {

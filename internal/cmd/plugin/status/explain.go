@@ -5,8 +5,6 @@ import (
 	"reflect"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
@@ -22,8 +20,8 @@ const overdueSeconds = 60
 // Explain evaluates the operator's rules on an observation. It is pure.
 func Explain(o *remote.Observation) Explanation {
 	e := Explanation{
-		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "Explanation"},
-		Name:     o.Cluster.Name, Namespace: o.Cluster.Namespace,
+		APIVersion: cli.Schema, Kind: "Explanation",
+		Name: o.Cluster.Name, Namespace: o.Cluster.Namespace,
 		Operator: PublishedSummary(o.Cluster), OperatorAgeSeconds: statusAgeSeconds(o.Cluster, o.At), Verdicts: []Verdict{},
 	}
 	if o.State != nil {

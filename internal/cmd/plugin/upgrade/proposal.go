@@ -88,8 +88,8 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 	change(desired)
 	desired.Generation++
 	p := Proposal{
-		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "Proposal"},
-		Name:     desired.Name, Namespace: desired.Namespace,
+		APIVersion: cli.Schema, Kind: "Proposal",
+		Name: desired.Name, Namespace: desired.Namespace,
 		FromVersion: o.Cluster.Spec.Version, ToVersion: desired.Spec.Version, Order: []MemberUpdate{},
 	}
 	if o.WithheldVersion != "" && p.ToVersion == p.FromVersion {

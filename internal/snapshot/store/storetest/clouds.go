@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 )
 
@@ -26,7 +25,7 @@ func CreateContainer(t testing.TB, endpoint, name string) *container.Client {
 	login, err := container.NewSharedKeyCredential(AzureAccount, AzureKey)
 	must(t, err)
 	client, err := container.NewClientWithSharedKeyCredential(endpoint+"/"+name, login, &container.ClientOptions{
-		ClientOptions: azcore.ClientOptions{Transport: direct},
+		Transport: direct,
 	})
 	must(t, err)
 	_, err = client.Create(t.Context(), nil)

@@ -98,7 +98,7 @@ func (t Tree) delegate(dir string) error {
 		return fmt.Errorf("read enabled controllers: %w", err)
 	}
 	have := strings.Fields(string(enabled))
-	for _, c := range strings.Fields(string(raw)) {
+	for c := range strings.FieldsSeq(string(raw)) {
 		if slices.Contains(have, c) {
 			continue
 		}
@@ -176,8 +176,8 @@ func removeTree(dir string) error {
 		return fmt.Errorf("list cgroups: %w", err)
 	}
 	var last error
-	for i := len(dirs) - 1; i >= 0; i-- {
-		if err := os.Remove(dirs[i]); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	for _, dir := range slices.Backward(dirs) {
+		if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			last = err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/cozystack/etcd-operator/test/testbed/internal/controlplane"
 	"github.com/cozystack/etcd-operator/test/testbed/internal/layout"
@@ -97,10 +98,5 @@ func (c *Cluster) anyRunning() bool {
 		return false
 	}
 	table := c.table()
-	for _, name := range table.Names() {
-		if table.Running(name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(table.Names(), table.Running)
 }
