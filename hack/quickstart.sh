@@ -134,7 +134,7 @@ testbed_lacks() {
 	fi
 }
 
-installed go && installed git || die "install Go 1.27 and git"
+installed go && installed git || die "install Go 1.27.4 or later, and git"
 [[ $namespace =~ ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$ ]] || die "QUICKSTART_NAMESPACE=$namespace is not a valid name of a namespace"
 
 # After an earlier run, KUBECONFIG may name the testbed or the kind cluster.

@@ -109,7 +109,8 @@ func (a *Agent) runText(cmd *cobra.Command, kind task.Kind, text string) task.Re
 	}
 	tuneForTask(t)
 	// The progress is only for information, so the agent continues without the port.
-	if listener, err := net.Listen("tcp", ":"+strconv.Itoa(task.ProgressPort)); kind == task.Archive {
+	listener, err := net.Listen("tcp", ":"+strconv.Itoa(task.ProgressPort)) //nolint:gosec // the operator connects to the Pod's address
+	if kind == task.Archive {
 		a.Listener = listener
 	} else if err == nil {
 		go func() { _ = a.Progress.Serve(cmd.Context(), listener, a.Uploads) }()

@@ -44,8 +44,7 @@ func TestVolumesAreSortedByName(t *testing.T) {
 	objects := []client.Object{cluster}
 	for _, name := range []string{"data-a", "data-b", "data-c"} {
 		for _, reason := range []string{"", "DataLost"} {
-			pvc := &corev1.PersistentVolumeClaim{
-				Namespace: "n", Name: name + reason, Labels: resource.Labels(cluster.Name, cluster.UID, "member")}
+			pvc := &corev1.PersistentVolumeClaim{Namespace: "n", Name: name + reason, Labels: resource.Labels(cluster.Name, cluster.UID, "member")}
 			pvc.Labels[v1alpha2.LabelMember] = strings.TrimPrefix(pvc.Name, "data-")
 			if reason != "" {
 				pvc.Labels[v1alpha2.LabelSetAside] = reason

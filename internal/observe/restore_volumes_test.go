@@ -37,8 +37,7 @@ func TestNewestRetainedVolumeIsChosenOnceNoneCanChange(t *testing.T) {
 			}
 			live := kubetest.NewClient(
 				&corev1.PersistentVolumeClaim{Namespace: "n", Name: "a"},
-				&corev1.PersistentVolumeClaim{
-					Namespace: "n", Name: "b", Annotations: map[string]string{v1alpha2.AnnotationSubdirectory: "member-4"}})
+				&corev1.PersistentVolumeClaim{Namespace: "n", Name: "b", Annotations: map[string]string{v1alpha2.AnnotationSubdirectory: "member-4"}})
 			kubetest.Must(t, s.readChosenVolumes(t.Context(), live, []string{"a", "b"}))
 			kubetest.Must(t, s.readRecoverySources(t.Context(), live))
 			got := ""

@@ -45,7 +45,8 @@ func TestNewestVolumesOfADeletedCluster(t *testing.T) {
 		for i, name := range strings.Fields(all) {
 			parts := strings.Split(name, "-")
 			pvc := &corev1.PersistentVolumeClaim{
-				Name: name, Annotations: map[string]string{v1alpha2.AnnotationMemberID: "1", v1alpha2.AnnotationClusterToken: parts[1]}}
+				Name: name, Annotations: map[string]string{v1alpha2.AnnotationMemberID: "1", v1alpha2.AnnotationClusterToken: parts[1]},
+			}
 			if parts[0] == "Spare" {
 				pvc.Annotations = nil
 			} else if parts[0] != "" {

@@ -40,8 +40,7 @@ func (c *cluster) applyPodPolicy() {
 	_, err = testbed.Kubectl(c.t, "label", "namespace", c.namespace, c.namespace+"=custom")
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	c.await("the policy is active", func() {
-		pod := &corev1.Pod{
-			Namespace: c.namespace, Name: "probe", Labels: map[string]string{"app.kubernetes.io/managed-by": "etcd-operator"}}
+		pod := &corev1.Pod{Namespace: c.namespace, Name: "probe", Labels: map[string]string{"app.kubernetes.io/managed-by": "etcd-operator"}}
 		pod.Spec.Containers = []corev1.Container{{Name: "probe", Image: sidecarImage, SecurityContext: &corev1.SecurityContext{
 			AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 			RunAsNonRoot: new(true), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},

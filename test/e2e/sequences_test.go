@@ -89,7 +89,8 @@ func TestRecreatedNodeObjectsCauseNoReplacement(t *testing.T) {
 	onVolumes.awaitAcks(onVolumes.load, 20)
 	for i := range nodes.Items {
 		again := &corev1.Node{
-			Name: nodes.Items[i].Name, Labels: nodes.Items[i].Labels, Annotations: nodes.Items[i].Annotations, Spec: nodes.Items[i].Spec}
+			Name: nodes.Items[i].Name, Labels: nodes.Items[i].Labels, Annotations: nodes.Items[i].Annotations, Spec: nodes.Items[i].Spec,
+		}
 		onVolumes.Expect(testbed.Create(t.Context(), again)).To(gomega.Succeed())
 	}
 	for w, before := range map[*busyCluster]any{onVolumes: volumes, inMemory: ram} {

@@ -29,7 +29,8 @@ func namespaceWithPolicy(t *testing.T, heading, label, value string) string {
 		createUntilTestEnds(t, o)
 	}
 	namespace := &corev1.Namespace{
-		GenerateName: "test-", Labels: map[string]string{label: value, "pod-security.kubernetes.io/enforce": "restricted"}}
+		GenerateName: "test-", Labels: map[string]string{label: value, "pod-security.kubernetes.io/enforce": "restricted"},
+	}
 	create(t, namespace)
 	return namespace.Name
 }

@@ -199,7 +199,8 @@ func TestRecoverTakesEachArchiveThatTheStatusLists(t *testing.T) {
 	}{
 		"without its schedule": {uri, func(st *testEnv, s *v1alpha2.EtcdSnapshotSchedule) {
 			base := &v1alpha2.EtcdSnapshot{
-				Namespace: "default", Name: "base", Annotations: map[string]string{v1alpha2.AnnotationArchiveBase: "true"}}
+				Namespace: "default", Name: "base", Annotations: map[string]string{v1alpha2.AnnotationArchiveBase: "true"},
+			}
 			base.Spec.ClusterRef, base.Spec.Destination = s.Spec.ClusterRef, s.Spec.Destination
 			st.objects, s.Spec.Continuous = append(st.objects, base), nil
 		}},

@@ -104,7 +104,8 @@ func TestStatusSaysWhenTheFirstSnapshotComes(t *testing.T) {
 			Type: v1alpha2.ConditionAtRisk, Status: metav1.ConditionTrue, Reason: v1alpha2.ReasonRisksFound, Message: "NoBackup; ...",
 		})
 		schedule := &v1alpha2.EtcdSnapshotSchedule{
-			Namespace: "default", Name: "nightly", CreationTimestamp: metav1.NewTime(now.Add(-time.Minute))}
+			Namespace: "default", Name: "nightly", CreationTimestamp: metav1.NewTime(now.Add(-time.Minute)),
+		}
 		schedule.Spec.ClusterRef.Name, schedule.Spec.Schedule = "demo", "@every 30m"
 		tc.change(schedule)
 		out, err := testEnv{state: s, objects: []client.Object{schedule}}.run(t, "status", "demo")

@@ -80,8 +80,7 @@ func addMember(s *observe.State, i int) {
 		Incarnation: &v1alpha2.MemberIncarnation{MemberID: observe.FormatID(id), VolumeUID: volume},
 		Grant:       &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, VolumeUID: volume},
 	}
-	pvc := &corev1.PersistentVolumeClaim{
-		Namespace: o.Namespace, Name: resource.PVCName(o.Name), Labels: o.Labels, UID: types.UID(volume)}
+	pvc := &corev1.PersistentVolumeClaim{Namespace: o.Namespace, Name: resource.PVCName(o.Name), Labels: o.Labels, UID: types.UID(volume)}
 	pod := &corev1.Pod{
 		Namespace: o.Namespace, Name: o.Name, Labels: o.Labels,
 		Spec: corev1.PodSpec{NodeName: fmt.Sprintf("node-%c", 'a'+i), Containers: []corev1.Container{{Name: "etcd"}}},

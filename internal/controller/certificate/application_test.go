@@ -20,8 +20,7 @@ import (
 // of the cluster, and the operator writes the certificate into the same Secret.
 func (w *world) requestCertificate(name string, change func(*corev1.Secret)) {
 	w.t.Helper()
-	s := &corev1.Secret{
-		Namespace: demo.Namespace, Name: name, Labels: map[string]string{v1alpha2.LabelClientCertificateOf: demo.Name}}
+	s := &corev1.Secret{Namespace: demo.Namespace, Name: name, Labels: map[string]string{v1alpha2.LabelClientCertificateOf: demo.Name}}
 	if change != nil {
 		change(s)
 	}

@@ -179,8 +179,7 @@ func (m *certManager) issue(c *cmv1.Certificate, ca pki.CA) {
 	}
 	secret := m.secret(c.Spec.SecretName)
 	if exists := secret != nil; !exists {
-		secret = &corev1.Secret{
-			Namespace: c.Namespace, Name: c.Spec.SecretName, CreationTimestamp: metav1.NewTime(m.clock.Now())}
+		secret = &corev1.Secret{Namespace: c.Namespace, Name: c.Spec.SecretName, CreationTimestamp: metav1.NewTime(m.clock.Now())}
 		defer func() { kubetest.Must(m.t, m.store.Create(m.t.Context(), secret)) }()
 	} else {
 		defer func() { kubetest.Must(m.t, m.store.Update(m.t.Context(), secret)) }()

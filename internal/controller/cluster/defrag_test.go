@@ -30,7 +30,8 @@ func (d *defragCounter) Defragment(context.Context) error {
 func TestMemberIsNotDefragmentedAgainAndAgainWhileNothingCanBeRecorded(t *testing.T) {
 	for allowed := range 4 {
 		member := &v1alpha2.EtcdMember{
-			Namespace: demo.Namespace, Name: "demo-a", Annotations: map[string]string{v1alpha2.AnnotationDefrag: "tidy/uid"}}
+			Namespace: demo.Namespace, Name: "demo-a", Annotations: map[string]string{v1alpha2.AnnotationDefrag: "tidy/uid"},
+		}
 		b := newTestReconciler(t, nil, []client.Object{member})
 		writes := 0
 		b.Client = kubetest.RefuseIf(b.live, func(r kubetest.Request) error {

@@ -53,8 +53,7 @@ type Reconciler struct {
 
 // Builder triggers the controller once at the start, and whenever a cluster or a snapshot is created or deleted.
 func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
-	all := reconcile.Request{
-		Name: Name}
+	all := reconcile.Request{Name: Name}
 	enqueue := handler.EnqueueRequestsFromMapFunc(func(context.Context, client.Object) []reconcile.Request { return []reconcile.Request{all} })
 	start := make(chan event.GenericEvent, 1)
 	start <- event.GenericEvent{Object: &v1alpha2.EtcdCluster{}}

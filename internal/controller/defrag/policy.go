@@ -184,6 +184,8 @@ func buildDefrag(policy *v1alpha2.EtcdDefragPolicy, due time.Time) *v1alpha2.Etc
 		Namespace: policy.Namespace, Name: policy.Name + "-" + due.UTC().Format("20060102-150405"),
 		Labels:          map[string]string{v1alpha2.LabelDefragPolicy: policy.Name},
 		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(policy, v1alpha2.GroupVersion.WithKind(policyKind))},
-		Spec:            v1alpha2.EtcdDefragSpec{ClusterRef: spec.ClusterRef, Rule: spec.Rule, TTLSecondsAfterFinished: spec.TTLSecondsAfterFinished},
+		Spec: v1alpha2.EtcdDefragSpec{
+			ClusterRef: spec.ClusterRef, Rule: spec.Rule, TTLSecondsAfterFinished: spec.TTLSecondsAfterFinished,
+		},
 	}
 }

@@ -70,7 +70,8 @@ func sidecarFailure(all []corev1.ContainerStatus) *finding {
 		}
 		if why != "" {
 			return &finding{
-				Reason: v1alpha2.FailureSidecarFailing, Message: "a container that the operator did not add to the Pod is not ready: " + why}
+				Reason: v1alpha2.FailureSidecarFailing, Message: "a container that the operator did not add to the Pod is not ready: " + why,
+			}
 		}
 	}
 	return nil

@@ -154,8 +154,7 @@ func TestMembersAlwaysHaveAPolicyWhileTheSpecChanges(t *testing.T) {
 }
 
 func TestDefaultPolicyStaysUntilEveryMemberRequiresCertificates(t *testing.T) {
-	m := &v1alpha2.EtcdMember{
-		Namespace: key.Namespace, Name: "db-1", Labels: map[string]string{v1alpha2.LabelCluster: "db"}}
+	m := &v1alpha2.EtcdMember{Namespace: key.Namespace, Name: "db-1", Labels: map[string]string{v1alpha2.LabelCluster: "db"}}
 	pod := resource.Pod(m, resource.PodIntent{})
 	pod.Labels = m.Labels
 	w := newDefaultWorld(t, `{}`, m)

@@ -109,8 +109,7 @@ func TestPoliciesLeaveWithTheSpecAfterAnyReconcile(t *testing.T) {
 }
 
 func TestPoliciesStayWhileAnotherOneIsolatesMembers(t *testing.T) {
-	pod := &corev1.Pod{
-		Namespace: key.Namespace, Name: "db-0", Labels: map[string]string{v1alpha2.LabelCluster: "db", "only": "this"}}
+	pod := &corev1.Pod{Namespace: key.Namespace, Name: "db-0", Labels: map[string]string{v1alpha2.LabelCluster: "db", "only": "this"}}
 	for _, selector := range []map[string]string{nil, {"only": "this"}, {"app.kubernetes.io/component": "member"}} {
 		w := newWorld(t, foreign("deny", selector), pod.DeepCopy())
 		w.expect(v1alpha2.ReasonPoliciesCurrent, allPolicies+" deny")

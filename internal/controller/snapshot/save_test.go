@@ -153,7 +153,8 @@ func TestOnlyThePodOfTheJobCanReport(t *testing.T) {
 func TestAForeignJobWithTheSameNameIsReportedAndKept(t *testing.T) {
 	w := newWorld(t, nil)
 	kubetest.Must(t, w.store.Create(t.Context(), &batchv1.Job{
-		Namespace: "ns", Name: "now-1", Labels: map[string]string{v1alpha2.LabelSnapshot: "now"}}))
+		Namespace: "ns", Name: "now-1", Labels: map[string]string{v1alpha2.LabelSnapshot: "now"},
+	}))
 	for range 2 {
 		_, err := w.Reconcile(t.Context(), reconcile.Request{NamespacedName: snapshotKey})
 		kubetest.Must(t, err)

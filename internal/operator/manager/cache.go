@@ -127,8 +127,7 @@ func trimNode(in any) (any, error) {
 	if !ok {
 		return in, nil
 	}
-	trimmed := &corev1.Node{
-		Name: node.Name, UID: node.UID, ResourceVersion: node.ResourceVersion, Labels: node.Labels}
+	trimmed := &corev1.Node{Name: node.Name, UID: node.UID, ResourceVersion: node.ResourceVersion, Labels: node.Labels}
 	trimmed.Spec.Taints = node.Spec.Taints
 	trimmed.Spec.Unschedulable = node.Spec.Unschedulable
 	trimmed.Status.NodeInfo.OSImage = node.Status.NodeInfo.OSImage // shows whether it may have SELinux

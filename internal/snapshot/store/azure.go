@@ -42,9 +42,8 @@ func connectAzure(_ context.Context, at v1alpha2.SnapshotLocation, access Access
 	if err := checkAzureEndpoint(at.Azure.Endpoint, access); err != nil {
 		return nil, err
 	}
-	address := endpoint.JoinPath(at.Azure.Container).String()
-	options := &container.ClientOptions{
-		Transport: httpClient, Retry: policy.RetryOptions{MaxRetries: cloudAttempts - 1}}
+	address := endpoint.JoinPath(url.PathEscape(at.Azure.Container)).String()
+	options := &container.ClientOptions{Transport: httpClient, Retry: policy.RetryOptions{MaxRetries: cloudAttempts - 1}}
 	var a azure
 	switch key, sas := access.value(task.AzureKey), access.value(task.AzureSASToken); {
 	case at.Azure.WorkloadIdentity != nil:
