@@ -351,7 +351,7 @@ func (b *backedUp) restore(target archive.Target) *member {
 func (b *backedUp) wantArchived(want keySpace) []archive.Lease {
 	b.Helper()
 	plan, file := b.fetchBase(archive.Target{Revision: want.revision})
-	keys, leases, err := b.archive.ReadPrefix(b.Context(), plan, file, nil)
+	keys, leases, err := b.archive.ReadKeys(b.Context(), plan, file, func([]byte) bool { return true })
 	b.ok(err)
 	b.wantKeys(want, keys)
 	return leases

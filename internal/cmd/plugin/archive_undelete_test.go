@@ -66,14 +66,43 @@ func TestTheSuggestionForAWriteRevertsOnlyItsKeys(t *testing.T) {
 	contains(t, env.transcript(t, "archive demo --changes="), "--prefix /app/config --exact")
 }
 
-func TestASecondPrefixIsRefused(t *testing.T) {
-	for _, line := range []string{
-		restoreApp + " --apply --prefix /other", "archive demo --changes /a --changes /b", "copy-keys demo --prefix /a --prefix /b",
-	} {
-		env, member := accidentEnv(t)
-		if out := env.transcript(t, line); !strings.Contains(out, "once for each prefix") {
-			t.Error(out)
-		}
-		member.has(t, 0, afterAccident)
+func TestCopyKeysRefusesASecondPrefix(t *testing.T) {
+	env, _ := accidentEnv(t)
+	contains(t, env.transcript(t, "copy-keys demo --prefix /a --prefix /b"), "once for each prefix")
+}
+
+// deletedNamespace has a control plane that has lost the namespace team, long after the last write to it.
+func deletedNamespace(s *archivetest.Source) {
+	var keys []string
+	for i := range 30 {
+		keys = append(keys, fmt.Sprintf("/registry/kind%d/team/a", i), fmt.Sprintf("/registry/kind%d/team/b", i))
 	}
+	keys = append(keys, "/registry/namespaces/team")
+	for _, key := range keys {
+		s.Put(key, "")
+	}
+	s.Put("/registry/kind0/other/a", "")
+	s.Now = s.Now.Add(5 * time.Minute)
+	for _, key := range keys {
+		s.Delete(key)
+	}
+	s.Now = s.Now.Add(15 * time.Minute)
+	s.Delete("/registry/kind0/other/a")
+}
+
+func TestTheUndeleteOfANamespaceBringsNothingElseBack(t *testing.T) {
+	env, _ := withHistory(t, deletedNamespace)
+	out := env.transcript(t, "archive demo --changes= --deleted --since 6h")
+	contains(t, out, "61  /registry/...", "--prefix '/registry/*/team/' --prefix /registry/namespaces/team ")
+	if rows := strings.Count(out, " deleted "); rows != 2 {
+		t.Errorf("two runs of deletions have %d rows:\n%s", rows, out)
+	}
+	contains(t, env.transcript(t, strings.ReplaceAll(lastSuggestion(out), "'", "")+" --apply"), "changed 61 keys")
+}
+
+func TestOverlappingPrefixesRestoreEachKeyOnce(t *testing.T) {
+	env, _ := withHistory(t, deletedNamespace)
+	const prefixes = "--prefix /registry/kind2/ --prefix /registry/kind1/team/a --prefix /registry/kind1/*/ --prefix /registry/kind2/team/"
+	contains(t, env.transcript(t, "restore-keys demo --until-revision 63 --apply "+prefixes), "changed 4 keys")
+	contains(t, env.transcript(t, "restore-keys demo --until-revision 63 "+prefixes), "Unchanged  4 keys", "nothing to change")
 }

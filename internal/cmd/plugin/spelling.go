@@ -23,7 +23,7 @@ var flagKinds = map[string][]string{
 // acceptSpellings wraps the flags of cmd and all its subcommands in lenientValue or singleValue.
 func acceptSpellings(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if f.Value.Type() == "string" && (f.Name == "prefix" || f.Name == "changes") {
+		if f.Value.Type() == "string" && f.Name == "prefix" {
 			f.Value = singleValue{f.Value, f}
 		}
 		if f.Value.Type() == "duration" || flagKinds[f.Name] != nil || f.Name == "version" || f.Name == "file" {

@@ -152,11 +152,13 @@ func (s *stateReader) addSample(found sample) {
 	}
 }
 
-// ReadPrefix returns the keys with a prefix at the point of a plan, sorted, and all leases. base is the file of the plan's snapshot.
-func (a Archive) ReadPrefix(ctx context.Context, p Plan, base string, prefix []byte) (keys []KeyValue, leases []Lease, err error) {
+// ReadKeys returns the selected keys at the point of a plan, sorted, and all leases. base is the file of the plan's snapshot.
+func (a Archive) ReadKeys(
+	ctx context.Context, p Plan, base string, selects func(key []byte) bool,
+) (keys []KeyValue, leases []Lease, err error) {
 	err = database.Read(base, func(db *database.Reader) error {
 		s, err := a.readState(ctx, p, db, func(row database.Row, kv KeyValue) error {
-			if isKey(row, kv) && bytes.HasPrefix(kv.Key, prefix) {
+			if isKey(row, kv) && selects(kv.Key) {
 				kv.Key = bytes.Clone(kv.Key)
 				kv.Value = bytes.Clone(kv.Value)
 				keys = append(keys, kv)

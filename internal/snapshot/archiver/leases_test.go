@@ -94,7 +94,7 @@ func TestAKeyKeepsALeaseThatWasGrantedWhileTheBaseWasTaken(t *testing.T) {
 
 	plan, err := in.Resolve(t.Context(), archive.Target{})
 	must(err)
-	_, got, err := in.ReadPrefix(t.Context(), plan, file, nil)
+	_, got, err := in.ReadKeys(t.Context(), plan, file, func([]byte) bool { return true })
 	if want := []archive.Lease{{ID: ids[0], TTL: 60}}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got the leases %v, %v; want %v", got, err, want)
 	}

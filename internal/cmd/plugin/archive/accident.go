@@ -86,16 +86,3 @@ func (f *accidentFinder) accident() (a accident) {
 	}
 	return a
 }
-
-// selectionOf returns the narrowest selection that has all keys. There must be at least one.
-func selectionOf[T string | []byte](keys []T) selection {
-	prefix := string(keys[0])
-	for _, key := range keys {
-		n := 0
-		for n < min(len(prefix), len(key)) && prefix[n] == key[n] {
-			n++
-		}
-		prefix = prefix[:n]
-	}
-	return selection{prefix: prefix, exact: len(keys) == 1}
-}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,6 +23,7 @@ type search struct {
 	limit                int
 
 	found  changeList
+	rows   runList
 	finder accidentFinder
 }
 
@@ -151,13 +151,15 @@ func (q *search) add(timeline string, c archive.Change) {
 		}
 	}
 	listsPuts := !q.onlyDeleted && len(found.Created)+len(found.Updated) > 0
-	switch {
-	case len(found.Deleted) == 0 && !listsPuts:
-	case q.limit > 0 && len(q.found.Changes) == q.limit:
-		q.found.Limited = true
-	default:
-		q.found.Changes = append(q.found.Changes, found)
+	if len(found.Deleted) == 0 && !listsPuts {
+		return
 	}
+	q.rows.add(found, q.limit)
+	if q.limit > 0 && len(q.found.Changes) == q.limit {
+		q.found.Limited = true
+		return
+	}
+	q.found.Changes = append(q.found.Changes, found)
 }
 
 func (q *search) text(p ui.Page, end time.Time) string {
@@ -173,10 +175,14 @@ func (q *search) text(p ui.Page, end time.Time) string {
 	if len(q.found.Changes) == 0 {
 		return notes.String() + p.Field("Found", "no such change; an earlier --since searches further back", ui.Plain)
 	}
-	if q.found.Limited {
-		notes.WriteString(p.Field("Listed", "only "+ui.Plural(q.limit, "revision")+"; a higher --limit lists older ones", ui.Plain))
+	rows := q.rows
+	if p.Wide {
+		rows = unfolded(q.found)
 	}
-	return q.table(p) + "\n" + notes.String() + q.suggestion(p)
+	if rows.isLimited {
+		notes.WriteString(p.Field("Listed", "only the newest "+ui.Number(q.limit)+"; a higher --limit lists older ones", ui.Plain))
+	}
+	return rows.table(p) + "\n" + notes.String() + q.suggestion(p)
 }
 
 // suggestion prints the command that undoes the largest run of deletions, or else the newest change. It ignores --limit.
@@ -209,31 +215,4 @@ func (q *search) commandBefore(change archive.Point, keys selection) string {
 		cluster = q.cluster.Name
 	}
 	return q.restoreCommand(cluster, keys, archive.Point{Timeline: change.Timeline, Revision: change.Revision - 1})
-}
-
-func (q *search) table(p ui.Page) string {
-	table := ui.Table{Columns: []ui.Column{
-		{Head: "TIMELINE", Priority: 1}, {Head: "REVISION", Right: true}, {Head: "TIME"}, {Head: "CHANGE"}, {Head: "KEYS", Right: true},
-		{Head: "FIRST KEY"},
-	}}
-	all := q.found.Changes
-	for _, c := range all {
-		at := ui.Time(c.Time)
-		if c.Late {
-			at = "before " + ui.Time(c.WholeSecond().Time)
-		}
-		add := func(verb string, paint ui.Paint, keys [][]byte) {
-			if len(keys) > 0 {
-				table.Add(ui.Cell{Text: c.Timeline}, ui.Cell{Text: strconv.FormatInt(c.Revision, 10)}, ui.Cell{Text: at},
-					ui.Cell{Text: verb, Paint: paint}, ui.Cell{Text: ui.Number(len(keys))}, ui.Cell{Text: ui.Key(keys[0])})
-			}
-		}
-		add("deleted", ui.Red, c.Deleted)
-		add("updated", ui.Plain, c.Updated)
-		add("created", ui.Green, c.Created)
-	}
-	if !p.Wide && all[0].Timeline == all[len(all)-1].Timeline {
-		table.RemoveColumn(0)
-	}
-	return table.Render(p)
 }

@@ -27,8 +27,9 @@ func archiveCommand(s *cli.Session) *cobra.Command {
 		Short: "Show what a continuous backup can restore, or find the revisions that changed keys",
 		Long: `Show the timelines in the archive of a continuous backup: the periods that can be restored, gaps, and snapshots.
 With --changes, list the revisions that have written or deleted keys with a prefix, newest first. Values are never shown.
-In JSON and YAML, keys are in base64. The table ends with a command that brings back the largest run of deletions in the
-whole period, whatever --limit lists. A pause of ten minutes ends a run.
+In JSON and YAML, keys are in base64. The table has one row for a run of deletions, and -o wide one for each revision. It
+ends with a command that brings back the largest run in the whole period, whatever --limit lists. A pause of ten minutes
+ends a run.
 
 Times may be "10m ago", 14:30, "yesterday 14:30", "2026-12-27 09:41 UTC" or 2026-12-27T09:41:07Z. A time without a zone
 is local. The output is in UTC.
@@ -59,12 +60,12 @@ The variables are:
 	}
 	q.addFlags(cmd)
 	flags := cmd.Flags()
-	flags.StringVar(&q.keys.prefix, "changes", "", `List the changes of the keys with this prefix; "" means all keys`)
+	flags.StringArrayVar(&q.keys.prefixes, "changes", nil, `List the changes of the keys with this prefix, as in restore-keys; repeatable`)
 	flags.BoolVar(&q.keys.exact, "exact", false, "Treat --changes as an exact key, not a prefix")
 	flags.BoolVar(&q.onlyDeleted, "deleted", false, "List only revisions that have deleted a key")
 	flags.StringVar(&q.sinceText, "since", "1h ago", "Time of the oldest change to list")
 	flags.StringVar(&q.untilText, "until", "", "Time of the newest change to list (default: the end of the archive)")
-	flags.IntVar(&q.limit, "limit", 20, "Maximum number of revisions to list; 0 means all")
+	flags.IntVar(&q.limit, "limit", 20, "Maximum number of runs and revisions to list; 0 means all")
 	cli.OutputFlag(cmd, &output, "table", "wide", "json", "yaml")
 	return cmd
 }
@@ -89,6 +90,8 @@ func restoreKeysCommand(s *cli.Session) *cobra.Command {
 		Long: `Restore the keys with a prefix to their state at a time or revision, from the archive of a continuous backup. Deleted
 keys are recreated, changed keys are overwritten, and newer keys are deleted. Without --apply, only the plan is shown.
 
+In a prefix, /*/ matches any one segment of a key, and /\*/ a segment that is a star.
+
 Clients see ordinary writes with new revisions, in transactions of up to 128 keys. A key that a client changes meanwhile
 is skipped, and the exit code is 1. After an interruption, run the printed command to resume.
 
@@ -97,7 +100,8 @@ A key is reattached to its lease if the lease still exists. Otherwise it is skip
 The plugin downloads one snapshot into the temporary directory, and holds the selected keys in memory.
 See "archive --help" for time formats and object store access.`,
 		Example: `  kubectl etcd restore-keys demo --prefix /app/ --until "10m ago"
-  kubectl etcd restore-keys demo --prefix /app/ --until-revision 48210 --only-missing --apply`,
+  kubectl etcd restore-keys demo --prefix /app/ --until-revision 48210 --only-missing --apply
+  kubectl etcd restore-keys demo --prefix '/registry/*/team/' --prefix /registry/namespaces/team --until "10m ago"`,
 		Annotations: cli.RequiresPermissions("those of `archive` and `copy-keys`"),
 		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -107,7 +111,7 @@ See "archive --help" for time formats and object store access.`,
 	}
 	r.addFlags(cmd)
 	flags := cmd.Flags()
-	flags.StringVar(&r.keys.prefix, "prefix", "", `Key prefix; "" means all keys`)
+	flags.StringArrayVar(&r.keys.prefixes, "prefix", nil, `Key prefix, in which /*/ is any one segment; "" means all keys; repeatable`)
 	flags.BoolVar(&r.keys.exact, "exact", false, "Treat --prefix as an exact key")
 	flags.StringVar(&r.until, "until", "", "Time to restore the keys to")
 	flags.Int64Var(&r.untilRevision, "until-revision", 0, "Revision to restore the keys to")

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -37,7 +38,7 @@ type rules struct {
 
 // difference is the diff between the current keys and their archived state.
 type difference struct {
-	revision   int64          // at which the current keys were read
+	revision   int64          // at which the first of the current keys were read
 	liveLeases map[int64]bool // the IDs of the leases that still exist
 	groups     groups
 	equal      int // the number of keys that need no edit
@@ -59,8 +60,7 @@ func (r rules) compare(
 			return nil, fmt.Errorf("list the leases: %w", err)
 		}
 	}
-	query := etcd.KeyQuery{Prefix: r.keys.prefix, Progress: progress}
-	d.revision, err = from.ReadKeys(ctx, query, func(current etcd.KeyValue) {
+	merge := func(current etcd.KeyValue) {
 		for ; len(archived) > 0 && bytes.Compare(archived[0].Key, current.Key) < 0; archived = archived[1:] {
 			r.add(d, putOf(archived[0]), etcd.KeyValue{})
 		}
@@ -70,11 +70,18 @@ func (r rules) compare(
 		} else if r.keys.has(current.Key) {
 			r.add(d, etcd.Edit{Key: current.Key, Delete: true}, current)
 		}
-	})
+	}
+	for _, prefix := range r.keys.ranges() {
+		revision, err := from.ReadKeys(ctx, etcd.KeyQuery{Prefix: prefix, Progress: progress}, merge)
+		if err != nil {
+			return nil, err
+		}
+		d.revision = cmp.Or(d.revision, revision)
+	}
 	for _, kv := range archived {
 		r.add(d, putOf(kv), etcd.KeyValue{})
 	}
-	return d, err
+	return d, nil
 }
 
 func putOf(kv archive.KeyValue) etcd.Edit {

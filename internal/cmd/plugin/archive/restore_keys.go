@@ -109,8 +109,8 @@ func (r *keyRestore) parseFlags(cluster string) (t archive.Target, err error) {
 	case r.untilRevision > 0:
 		return t, nil
 	case r.until == "":
-		return t, fmt.Errorf("add --until or --until-revision; to find the revision of a change, run: kubectl etcd archive %s --changes %s",
-			r.name, shellBytes(r.keys.prefix))
+		return t, fmt.Errorf("add --until or --until-revision; to find the revision of a change, run: kubectl etcd archive %s%s",
+			r.name, r.keys.flags("--changes"))
 	}
 	if t.Time, err = ParseTime(r.until, r.Clock.Now()); err != nil {
 		return t, fmt.Errorf("--until %w", err)
@@ -130,8 +130,7 @@ func (r *keyRestore) readArchived(ctx context.Context, a archive.Archive, t arch
 	if err != nil {
 		return archivedState{}, err
 	}
-	keys, leases, err := a.ReadPrefix(ctx, plan, base, []byte(r.keys.prefix))
-	keys = slices.DeleteFunc(keys, func(kv archive.KeyValue) bool { return !r.keys.has(kv.Key) })
+	keys, leases, err := a.ReadKeys(ctx, plan, base, r.keys.has)
 	p := archivedState{plan, keys, map[int64]int64{}, []string{WrongBaseNotice(a, plan), PlainNotice(a, plan)}}
 	for _, l := range leases {
 		p.ttls[l.ID] = l.TTL

@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -131,33 +130,9 @@ func (s *source) addHint(err error) error {
 	return err
 }
 
-// selection is the keys that a command is about.
-type selection struct {
-	prefix string
-	exact  bool
-}
-
-func (s selection) has(key []byte) bool {
-	return bytes.HasPrefix(key, []byte(s.prefix)) && (!s.exact || len(key) == len(s.prefix))
-}
-
-// String describes the selection in messages.
-func (s selection) String() string {
-	switch {
-	case s.exact:
-		return "the key " + ui.Key(s.prefix)
-	case s.prefix == "":
-		return "all keys"
-	}
-	return "the keys that begin with " + ui.Key(s.prefix)
-}
-
 // restoreCommand returns the command line that restores the selected keys to a point.
 func (s *source) restoreCommand(cluster string, keys selection, to archive.Point) string {
-	text := "kubectl etcd restore-keys " + cluster + " --prefix " + shellBytes(keys.prefix)
-	if keys.exact {
-		text += " --exact"
-	}
+	text := "kubectl etcd restore-keys " + cluster + keys.flags("--prefix")
 	if s.cluster == nil {
 		text += " --from " + ui.ShellWord(task.URI(s.at))
 	}
