@@ -300,7 +300,7 @@ deploy: ## Install the operator from this tree into the testbed, or the image IM
 
 # The quick suite needs fewer versions of etcd than the others.
 .PHONY: e2e
-e2e: $(GOTESTSUM) $(TESTBED) ## Run end-to-end tests on the testbed (make testbed-up deploy first): the quick ones, SUITE=heal,nodes or ARGS="-run TestScale"
+e2e: $(GOTESTSUM) $(TESTBED) $(if $(filter monitoring all,$(subst $(comma), ,$(SUITE))),$(TOOLS)/prometheus/bin/prometheus) ## Run end-to-end tests on the testbed (make testbed-up deploy first): the quick ones, SUITE=heal,nodes or ARGS="-run TestScale"
 	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --with s3 --etcd 3.5.35,3.6.16$(if $(SUITE)$(ARGS),$(comma)3.6.14$(comma)3.6.18$(comma)3.7.4) \
 		$(if $(filter production year,$(subst $(comma), ,$(SUITE))),--profile=production)
 	@[ -n "$${KUBECONFIG:-}" ] || .testbed/bin/kubectl --kubeconfig .testbed/kubeconfig get crd etcdclusters.etcd-operator.cozystack.io >/dev/null || \
@@ -371,6 +371,10 @@ $(TOOLS)/helm4/bin/helm:
 	if type -P micromamba >/dev/null; then \
 		micromamba create --quiet --yes --prefix "$(CURDIR)/$(TOOLS)/helm4" --override-channels --channel conda-forge kubernetes-helm=4.2; \
 	else GOBIN=$(CURDIR)/$(@D) go install helm.sh/helm/v4/cmd/helm@v4.2.4; fi
+
+$(TOOLS)/prometheus/bin/prometheus:
+	@type -P micromamba >/dev/null || { echo 'install micromamba, or copy Prometheus to $@' >&2; exit 1; }
+	micromamba create --quiet --yes --prefix "$(CURDIR)/$(TOOLS)/prometheus" --override-channels --channel conda-forge prometheus
 
 $(TOOLS)/mkdocs/bin/mkdocs:
 	@type -P micromamba >/dev/null || { echo 'install micromamba, or run: pip install -r hack/site/requirements.txt' >&2; exit 1; }

@@ -1586,6 +1586,13 @@ spec:
                     - Automatic
                     - Manual
                     type: string
+                  moveOnDrain:
+                    description: MoveOnDrain makes a drain wait until the member has
+                      moved to another node, so that it costs no fault tolerance.
+                      Use it with local disks. If no node without a member takes it,
+                      the Pod is evicted as usual. Members of clusters of one or two
+                      always move.
+                    type: boolean
                   nodeLossGracePeriodSeconds:
                     default: 300
                     description: NodeLossGracePeriodSeconds is how long the operator
@@ -2804,6 +2811,45 @@ spec:
                         description: Auto lets the operator issue the certificates,
                           from a CA for this cluster in the Secret <cluster>-ca.
                         properties:
+                          applications:
+                            description: Applications in other namespaces that may
+                              request a client certificate with a Secret. Their certificates
+                              last seven days at most. The NetworkPolicy of the cluster
+                              admits these namespaces. Removing an entry empties its
+                              Secrets.
+                            items:
+                              description: Application is a client in another namespace.
+                              properties:
+                                commonName:
+                                  description: CommonName of its certificate. With
+                                    authentication, it must be the name of a user
+                                    in auth.users.
+                                  maxLength: 64
+                                  pattern: ^[A-Za-z0-9]([A-Za-z0-9._:@/-]*[A-Za-z0-9])?$
+                                  type: string
+                                  x-kubernetes-validations:
+                                  - message: 'other namespaces get no certificate
+                                      for root: declare a user with the role root'
+                                    optionalOldSelf: true
+                                    rule: (self != 'root') || oldSelf.hasValue() &&
+                                      self == oldSelf.value()
+                                namespace:
+                                  description: Namespace of its Secret. Everybody
+                                    who can create and read Secrets there can get
+                                    the certificate.
+                                  maxLength: 63
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  type: string
+                              required:
+                              - commonName
+                              - namespace
+                              type: object
+                            maxItems: 256
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - namespace
+                            - commonName
+                            x-kubernetes-list-type: map
                           caDuration:
                             description: CADuration is how long a CA is valid. It
                               is replaced after two thirds of that time. Default 87600h
@@ -3705,6 +3751,28 @@ spec:
                     format: date-time
                     type: string
                 type: object
+              backup:
+                description: Backup has the newest point that can be restored. Its
+                  age is the cluster's RPO.
+                properties:
+                  archivePeriodSeconds:
+                    description: ArchivePeriodSeconds is set while an archive keeps
+                      up with the cluster. The newest point is then about so old.
+                    format: int64
+                    type: integer
+                  promisedSeconds:
+                    description: PromisedSeconds is how old the newest point may get
+                      according to the strictest schedule, even if that is suspended.
+                      It stays after the last schedule is deleted.
+                    format: int64
+                    type: integer
+                  restorableUntil:
+                    description: RestorableUntil is the newest point of all snapshots
+                      and archives. It is unset if there is none, or while archivePeriodSeconds
+                      is set.
+                    format: date-time
+                    type: string
+                type: object
               brokenMembers:
                 description: BrokenMembers is the number of members whose data cannot
                   be used.
@@ -4322,6 +4390,48 @@ spec:
                   old data for new.
                 format: int64
                 type: integer
+              history:
+                description: History has the last 20 outages, replacements, rollouts
+                  and restores, the oldest first.
+                items:
+                  description: HistoryEntry is something that has happened to a cluster.
+                  properties:
+                    endedAt:
+                      description: EndedAt is when the operator saw it end. It is
+                        unset until then.
+                      format: date-time
+                      type: string
+                    id:
+                      description: ID tells the entries of a kind apart, as the name
+                        of a replaced member does.
+                      type: string
+                    kind:
+                      description: Kind is Outage, QuorumGone, Replacement, Rollout,
+                        Restore or KeyRestore.
+                      type: string
+                    members:
+                      additionalProperties:
+                        type: string
+                      description: Members maps the members that failed during an
+                        outage to the reason of their failure.
+                      type: object
+                    message:
+                      description: Message says what has happened, and why.
+                      type: string
+                    result:
+                      description: Result says how it has ended.
+                      type: string
+                    startedAt:
+                      description: StartedAt is when the operator saw it begin.
+                      format: date-time
+                      type: string
+                  required:
+                  - kind
+                  - message
+                  - startedAt
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               image:
                 description: Image is the last known good etcd image, once the operator's
                   etcdImages has listed the version.
@@ -11974,6 +12084,9 @@ spec:
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Ready
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Archiving")].reason
+      name: Archiving
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].message
       name: Message

@@ -13,7 +13,6 @@ func TestMessagesThatReleasesParseStay(t *testing.T) {
 	for _, pinned := range []struct{ writer, pattern, reader string }{
 		{"doctor", `^these checks found risks: %s;`, "status and doctor, for the names of the checks"},
 		{"plan", `^spec\.recovery has no effect: $`, "recover and restore, for a refused request"},
-		{"plan", `kubectl etcd restore --in-place`, "recover, for a request without usable data"},
 		{"plan", `--overwrite root$`, "promote, for an obstacle that this flag removes"},
 		{"plan", `^; the restart of $`, "the EtcdDefrag controller"},
 		{"observe", `^does not answer$`, "status, for an unreachable member"},

@@ -73,7 +73,29 @@ type ClientAutoTLS struct {
 	// +optional
 	ClientAuthentication ClientAuthentication `json:"clientAuthentication,omitempty"`
 
+	// Applications in other namespaces that may request a client certificate with a Secret. Their certificates last seven days at most.
+	// The NetworkPolicy of the cluster admits these namespaces. Removing an entry empties its Secrets.
+	// +kubebuilder:validation:MaxItems=256
+	// +listType=map
+	// +listMapKey=namespace
+	// +listMapKey=commonName
+	// +optional
+	Applications []Application `json:"applications,omitempty"`
+
 	AutoCertificates `json:",inline"`
+}
+
+// Application is a client in another namespace.
+type Application struct {
+	// Namespace of its Secret. Everybody who can create and read Secrets there can get the certificate.
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
+	Namespace string `json:"namespace"`
+	// CommonName of its certificate. With authentication, it must be the name of a user in auth.users.
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9]([A-Za-z0-9._:@/-]*[A-Za-z0-9])?$`
+	// +kubebuilder:validation:XValidation:rule="self != 'root'",message="other namespaces get no certificate for root: declare a user with the role root"
+	CommonName string `json:"commonName"`
 }
 
 // PeerAutoTLS lets the operator issue the certificates for connections between members.
@@ -282,6 +304,9 @@ type AuthUser struct {
 	// +optional
 	Roles []string `json:"roles,omitempty"`
 }
+
+// AnnotationGeneratePassword with the value "true" on the Secret of a password makes the operator write a random one, if it has none.
+const AnnotationGeneratePassword = "etcd-operator.cozystack.io/generate-password"
 
 // AuthRole is a role of etcd.
 type AuthRole struct {

@@ -152,6 +152,11 @@ type EtcdClusterStatus struct {
 	// +optional
 	Replacements []ReplacementRecord `json:"replacements,omitempty"`
 
+	// History has the last 20 outages, replacements, rollouts and restores, the oldest first.
+	// +listType=atomic
+	// +optional
+	History []HistoryEntry `json:"history,omitempty"`
+
 	// Remedies has the last remediation of each kind, and whether it helped.
 	// +optional
 	Remedies []RemedyRecord `json:"remedies,omitempty"`
@@ -221,6 +226,10 @@ type EtcdClusterStatus struct {
 	// LastSnapshot is the newest complete EtcdSnapshot of the cluster.
 	// +optional
 	LastSnapshot *LastSnapshot `json:"lastSnapshot,omitempty"`
+
+	// Backup has the newest point that can be restored. Its age is the cluster's RPO.
+	// +optional
+	Backup *BackupStatus `json:"backup,omitempty"`
 
 	// ProtectedObjects lists the Secrets and PVCs that spec.deletionProtection covers by name, such as secrets/s3.
 	// +listType=atomic
@@ -390,6 +399,20 @@ type LastSnapshot struct {
 	// Verified is true once the snapshot was restored into a temporary member and had the expected data.
 	// +optional
 	Verified bool `json:"verified,omitempty"`
+}
+
+// BackupStatus says how much a restore would lose, and how much the schedules allow.
+type BackupStatus struct {
+	// RestorableUntil is the newest point of all snapshots and archives. It is unset if there is none, or while archivePeriodSeconds is set.
+	// +optional
+	RestorableUntil *metav1.Time `json:"restorableUntil,omitempty"`
+	// ArchivePeriodSeconds is set while an archive keeps up with the cluster. The newest point is then about so old.
+	// +optional
+	ArchivePeriodSeconds int64 `json:"archivePeriodSeconds,omitempty"`
+	// PromisedSeconds is how old the newest point may get according to the strictest schedule, even if that is suspended.
+	// It stays after the last schedule is deleted.
+	// +optional
+	PromisedSeconds int64 `json:"promisedSeconds,omitempty"`
 }
 
 // ReplacementRecord is the replacement of one member.

@@ -295,6 +295,11 @@ type MemberReplacement struct {
 	// +optional
 	MaxPerHour *int32 `json:"maxPerHour,omitempty"`
 
+	// MoveOnDrain makes a drain wait until the member has moved to another node, so that it costs no fault tolerance. Use it with local
+	// disks. If no node without a member takes it, the Pod is evicted as usual. Members of clusters of one or two always move.
+	// +optional
+	MoveOnDrain bool `json:"moveOnDrain,omitempty"`
+
 	// Spare keeps one learner up to date on a node without a voter, and promotes it when a voter is lost. It needs three or
 	// more replicas. Clients must not use the headless Service, which lists the spare too.
 	// +optional

@@ -35,6 +35,9 @@ const (
 	// LabelClientCertificateOf on a Secret requests a client certificate of the named cluster. The operator writes
 	// tls.crt, tls.key and ca.crt into the Secret, and renews them as long as the label exists.
 	LabelClientCertificateOf = "etcd-operator.cozystack.io/client-certificate-of"
+	// LabelClusterNamespace on such a Secret names the namespace of the cluster, if that is another one. The cluster must list the
+	// Secret's namespace and common name in tls.client.auto.applications.
+	LabelClusterNamespace = "etcd-operator.cozystack.io/cluster-namespace"
 	// AnnotationCommonName is the common name of the requested certificate. With authentication, it is the name of the
 	// user. Default: the name of the Secret. An empty value requests a certificate without a common name, for etcd's HTTP API.
 	AnnotationCommonName = "etcd-operator.cozystack.io/common-name"

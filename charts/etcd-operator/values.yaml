@@ -146,6 +146,10 @@ alerts:
   enabled: false
   # Labels of the PrometheusRule.
   labels: {}
+  # Labels for each alert, for routing in Alertmanager. They do not override severity.
+  ruleLabels: {}
+  # Names of alerts to leave out, for example [EtcdDatabaseFragmented].
+  disabled: []
   # Base URL of the alerts' runbook links: the manual's directory docs/operations. Empty means no links. A release sets it.
   manual: ""
   # Hours until the alert EtcdSnapshotOverdue, after a scheduled snapshot was due and is not complete.

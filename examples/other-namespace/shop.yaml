@@ -1,22 +1,15 @@
-# For the namespace shop. The namespace etcd may fill this one Secret, and shop gets no rights there.
+# For the namespace shop. The operator writes the certificate of the user shop into this Secret, and renews it.
 apiVersion: v1
 kind: Secret
-metadata: {name: etcd-client}
+metadata:
+  name: etcd-client
+  labels:
+    etcd-operator.cozystack.io/client-certificate-of: demo
+    etcd-operator.cozystack.io/cluster-namespace: etcd
+  annotations:
+    etcd-operator.cozystack.io/common-name: shop
 ---
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {name: fill-etcd-client}
-rules:
-- {apiGroups: [""], resources: [secrets], resourceNames: [etcd-client], verbs: [get, patch]}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {name: fill-etcd-client}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: fill-etcd-client}
-subjects:
-- {kind: ServiceAccount, name: copy-to-shop, namespace: etcd}
----
-# etcdctl stands for your application. It restarts until the first copy has arrived.
+# etcdctl stands for your application. It restarts until the certificate has arrived.
 apiVersion: v1
 kind: Pod
 metadata: {name: shop}

@@ -2,13 +2,14 @@ package doctor
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -16,8 +17,8 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// maxBackupAge is the age from which a snapshot is reported as old.
-	maxBackupAge = 7 * day
+	// firstSnapshotGrace is how long a schedule may take for its first snapshot.
+	firstSnapshotGrace = time.Hour
 	// minFragmented is the size from which free space in a database is worth a defragmentation, in bytes.
 	minFragmented = 100 << 20
 )
@@ -31,22 +32,36 @@ func inMemory(s *Subject) string {
 }
 
 func noBackup(s *Subject) string {
-	active := slices.ContainsFunc(s.Schedules, func(schedule v1alpha2.EtcdSnapshotSchedule) bool { return !schedule.Spec.Suspend })
-	if s.SchedulesKnown && !active && !resource.IsStandby(s.Cluster) && s.Cluster.Status.LastSnapshot == nil {
-		return "there is neither a snapshot nor an active schedule"
+	if !s.SchedulesKnown || resource.IsStandby(s.Cluster) || inventory.RPOOf(s.Cluster, s.Now).IsKnown {
+		return ""
 	}
-	return ""
+	finding := "there is neither a snapshot nor an active schedule"
+	for i := range s.Schedules {
+		switch schedule := &s.Schedules[i]; {
+		case schedule.Spec.Suspend:
+		case schedule.Status.ConsecutiveFailures > 0, s.isStuck(schedule):
+			finding = "the schedule " + schedule.Name + " has no snapshot that can be restored"
+		default:
+			return ""
+		}
+	}
+	return finding
+}
+
+// isStuck reports whether a schedule has had the time for a snapshot, and reports a problem.
+func (s *Subject) isStuck(schedule *v1alpha2.EtcdSnapshotSchedule) bool {
+	since := schedule.Status.ExpectedSince
+	return since != nil && s.Now.Sub(since.Time) > firstSnapshotGrace &&
+		meta.IsStatusConditionFalse(schedule.Status.Conditions, v1alpha2.ConditionReady)
 }
 
 func backupOld(s *Subject) string {
-	last := s.Cluster.Status.LastSnapshot
-	if last == nil {
+	rpo := inventory.RPOOf(s.Cluster, s.Now)
+	if !rpo.IsExceeded() {
 		return ""
 	}
-	if age := s.Now.Sub(last.CompletedAt.Time); age > maxBackupAge {
-		return fmt.Sprintf("the last snapshot, %s, is %d days old", last.Name, age/day)
-	}
-	return ""
+	return fmt.Sprintf("a restore would lose the writes of %s, and at most %s are expected",
+		duration.HumanDuration(rpo.Age), duration.HumanDuration(rpo.Promised))
 }
 
 // backupNotVerified skips a cluster whose schedule has verified a snapshot within two periods: a schedule does not verify every snapshot.

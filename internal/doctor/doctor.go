@@ -68,7 +68,7 @@ var remediations = map[string]func(*Subject) string{
 	"SharedNode":        spreadRemediation,
 	"SharedZone":        spreadRemediation,
 	"NoBackup":          noBackupRemediation,
-	"BackupOld":         snapshotRemediation,
+	"BackupOld":         backupOldRemediation,
 	"NoFirstSnapshot":   snapshotRemediation,
 	"ArchiveGrows":      archiveGrowsRemediation,
 	"AlarmRaised":       alarmRemediation,

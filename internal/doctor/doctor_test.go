@@ -45,6 +45,7 @@ func healthy() *Subject {
 			Status: v1alpha2.EtcdClusterStatus{
 				TLS:          &v1alpha2.TLSStatus{Client: secured, Peer: secured.DeepCopy()},
 				LastSnapshot: &v1alpha2.LastSnapshot{Name: "nightly", CompletedAt: metav1.NewTime(now.Add(-day)), Verified: true},
+				Backup:       &v1alpha2.BackupStatus{RestorableUntil: &metav1.Time{Time: now.Add(-day)}},
 			},
 		},
 		State: &observe.State{},
@@ -169,14 +170,14 @@ var risks = map[string]func(*Subject){
 	"SharedNode": func(s *Subject) { s.State.Members[1].Pod.Spec.NodeName = "n-a" },
 	"SharedZone": func(s *Subject) { s.Zones["n-b"] = "east" },
 	"InMemory":   func(s *Subject) { s.Cluster.Spec.Storage.Medium = v1alpha2.StorageMediumMemory },
-	"NoBackup":   func(s *Subject) { s.Schedules, s.Cluster.Status.LastSnapshot = nil, nil },
+	"NoBackup":   func(s *Subject) { s.Schedules, s.Cluster.Status.LastSnapshot, s.Cluster.Status.Backup = nil, nil, nil },
 	"NoEtcdutl": func(s *Subject) {
 		status := corev1.ContainerStatus{Name: "etcd"}
 		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Message: launcher.MissingToolMessage + "\n"}
 		s.State.Members[0].Pod.Status.ContainerStatuses[0] = status
 	},
 	"NoFirstSnapshot":   func(s *Subject) { s.Cluster.Status.LastSnapshot = nil },
-	"BackupOld":         func(s *Subject) { s.Cluster.Status.LastSnapshot.CompletedAt = metav1.NewTime(now.Add(-8 * day)) },
+	"BackupOld":         func(s *Subject) { s.Cluster.Status.Backup.PromisedSeconds = 3600 },
 	"BackupNotVerified": func(s *Subject) { s.Cluster.Status.LastSnapshot.Verified = false },
 	"OperatorDisabled": func(s *Subject) {
 		s.Cluster.Annotations = map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled}

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -23,7 +24,38 @@ func noBackupRemediation(s *Subject) string {
 	if len(s.Schedules) == 0 {
 		return ""
 	}
-	return "Remove `suspend` from the EtcdSnapshotSchedule " + s.Schedules[0].Name + "."
+	return scheduleRemediation(cmp.Or(s.findSchedule(isActive), &s.Schedules[0]))
+}
+
+func isActive(s v1alpha2.EtcdSnapshotSchedule) bool { return !s.Spec.Suspend }
+
+func (s *Subject) findSchedule(is func(v1alpha2.EtcdSnapshotSchedule) bool) *v1alpha2.EtcdSnapshotSchedule {
+	if i := slices.IndexFunc(s.Schedules, is); i >= 0 {
+		return &s.Schedules[i]
+	}
+	return nil
+}
+
+func scheduleRemediation(schedule *v1alpha2.EtcdSnapshotSchedule) string {
+	if schedule.Spec.Suspend {
+		return "Remove `suspend` from the EtcdSnapshotSchedule " + schedule.Name + "."
+	}
+	return "Repair the schedule: `kubectl describe -n NAMESPACE etcdsnapshotschedule " + schedule.Name + "`"
+}
+
+// backupOldRemediation names what has stopped the backups. A single snapshot would end the finding only for a while.
+func backupOldRemediation(s *Subject) string {
+	stopped := s.findSchedule(func(o v1alpha2.EtcdSnapshotSchedule) bool {
+		return o.Spec.Suspend || meta.IsStatusConditionFalse(o.Status.Conditions, v1alpha2.ConditionArchiving) ||
+			meta.IsStatusConditionFalse(o.Status.Conditions, v1alpha2.ConditionReady)
+	})
+	switch b := s.Cluster.Status.Backup; {
+	case stopped != nil:
+		return scheduleRemediation(stopped)
+	case s.SchedulesKnown && len(s.Schedules) == 0 && b != nil && b.PromisedSeconds > 0:
+		return "The schedule was deleted. Create it again, or a new one: `kubectl etcd schedule set CLUSTER --every 6h --keep-for 72h`"
+	}
+	return snapshotRemediation(s)
 }
 
 // snapshotRemediation chooses among several schedules, which "snapshot create" refuses to do. It prefers one that works.

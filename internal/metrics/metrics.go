@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
@@ -20,6 +21,8 @@ type Metrics struct {
 	fitness   *fitnessGauges
 	failed    *prometheus.GaugeVec
 	risks     *prometheus.GaugeVec
+	rpo       *prometheus.GaugeVec
+	promised  *prometheus.GaugeVec
 	steps     *prometheus.CounterVec
 	refusals  *prometheus.CounterVec
 	durations *prometheus.HistogramVec
@@ -70,6 +73,14 @@ func New(r prometheus.Registerer) *Metrics {
 			Name: "etcd_operator_cluster_risk",
 			Help: "1 for each check of kubectl etcd doctor that warns about a cluster.",
 		}, clusterLabels("check")),
+		rpo: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "etcd_operator_cluster_rpo_seconds",
+			Help: "Age of the newest point to which a cluster can be restored. Absent if there is none.",
+		}, clusterLabels()),
+		promised: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "etcd_operator_cluster_rpo_promised_seconds",
+			Help: "How old that point may get according to the schedules. Also absent while the cluster is paused or a standby.",
+		}, clusterLabels()),
 		steps: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "etcd_operator_steps_total",
 			Help: "Steps (writes) of the operator, by the rule that chose the step, the step, and its result (ok or error).",
@@ -97,6 +108,7 @@ func New(r prometheus.Registerer) *Metrics {
 		}, clusterLabels("plane", "kind")),
 	}
 	r.MustRegister(m.members, m.available, m.spare, m.failed, m.risks, m.steps, m.refusals, m.durations, m.compared, m.agreement, m.expires)
+	r.MustRegister(m.rpo, m.promised)
 	for _, gauge := range m.schedules.all() {
 		r.MustRegister(gauge)
 	}
@@ -165,6 +177,19 @@ func (m *Metrics) SetRisk(key types.NamespacedName, check string, warns bool) {
 	m.risks.WithLabelValues(valuesOf(key, check)...).Set(1)
 }
 
+// SetRPO sets the age of the newest point to which a cluster can be restored, and the age that its schedules allow.
+func (m *Metrics) SetRPO(key types.NamespacedName, rpo inventory.RPO) {
+	set := func(gauge *prometheus.GaugeVec, exists bool, value time.Duration) {
+		if !exists {
+			gauge.DeleteLabelValues(valuesOf(key)...)
+			return
+		}
+		gauge.WithLabelValues(valuesOf(key)...).Set(value.Seconds())
+	}
+	set(m.rpo, rpo.IsKnown, rpo.Age)
+	set(m.promised, rpo.IsKnown && rpo.Promised > 0, rpo.Promised)
+}
+
 // SetComparison sets the result and the time of the last comparison of data. A zero time removes the gauges.
 func (m *Metrics) SetComparison(key types.NamespacedName, agreement consistency.Agreement, at time.Time) {
 	if at.IsZero() {
@@ -200,6 +225,7 @@ func (m *Metrics) Forget(key types.NamespacedName) {
 	m.ForgetTwoPrimaries(key)
 	m.failed.DeletePartialMatch(of)
 	m.risks.DeletePartialMatch(of)
+	m.SetRPO(key, inventory.RPO{})
 	m.SetComparison(key, "", time.Time{})
 	m.expires.DeletePartialMatch(of)
 	m.snapshots.attempts.DeletePartialMatch(of)

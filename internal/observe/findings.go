@@ -212,6 +212,7 @@ func hasMemberIDOnPVC(m *Member) bool {
 func (s *State) setReplacementPolicy(c *plan.Facts, now time.Time) {
 	policy := s.Cluster.Spec.MemberReplacement
 	c.ManualReplacement = policy.Mode == v1alpha2.ReplacementManual
+	c.MoveOnDrain = policy.MoveOnDrain
 	c.NodeLossGrace = resource.NodeLossGracePeriod(s.Cluster)
 	c.MaxReplacementsPerHour = 5
 	if policy.MaxPerHour != nil {

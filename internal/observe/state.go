@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/compaction"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -256,7 +257,11 @@ func (s *State) Desired(kind plan.ObjectKind, observed plan.Cluster) client.Obje
 		if observed.ReservesDisruption {
 			idle++
 		}
-		return resource.DisruptionBudget(s.Cluster, int32(voters), int32(desiredReplicas(s.Cluster)), int32(idle))
+		budget := resource.DisruptionBudget(s.Cluster, int32(voters), int32(desiredReplicas(s.Cluster)), int32(idle))
+		if observed.HoldsEvictions {
+			budget.Spec.MinAvailable.IntVal += int32(quorum.Tolerance(max(voters, desiredReplicas(s.Cluster))))
+		}
+		return budget
 	}
 }
 

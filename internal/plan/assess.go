@@ -11,6 +11,7 @@ import (
 type Assessment struct {
 	Avoid              AvoidedDomains // where a new member should not run
 	ReservesDisruption bool           // a ready voter is about to stop responding, so the PDB allows one eviction less
+	HoldsEvictions     bool           // drains have to wait for a move, so the PDB allows no eviction
 }
 
 // Facts is a Cluster as package observe has read it: its members have Findings, but none is marked as lost yet. Assess does that. Facts is
@@ -27,6 +28,7 @@ func Assess(f Facts) Cluster {
 	}
 	c.Avoid = DomainsToAvoid(c)
 	c.ReservesDisruption = ExpectsDisruption(c)
+	c.HoldsEvictions = HoldsEvictions(c)
 	return c
 }
 

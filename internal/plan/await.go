@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
@@ -110,4 +111,9 @@ func memberProblems(ms []Member) string {
 		return ""
 	}
 	return "; " + progress.JoinNames(s)
+}
+
+// command returns a command of the plugin for this cluster, as users can paste it.
+func (c Cluster) command(name string, flags ...string) string {
+	return strings.Join(append([]string{"kubectl etcd -n", c.Origin.Namespace, name, c.Origin.Name}, flags...), " ")
 }

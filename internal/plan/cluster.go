@@ -48,6 +48,7 @@ type Cluster struct {
 	WrongOwners        []Ownership      // volumes whose owner references do not match the retention policy
 	KeepRemovedVolumes bool             // the retention policy keeps the volumes of members that scaling down removes
 
+	MoveOnDrain            bool                // spec.memberReplacement.moveOnDrain
 	ManualReplacement      bool                // spec.memberReplacement.mode is Manual: voters are replaced only on request
 	MaxReplacementsPerHour int                 // how many replacements may begin within an hour
 	NodeLossGrace          time.Duration       // spec.memberReplacement.nodeLossGracePeriodSeconds

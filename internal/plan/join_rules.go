@@ -87,8 +87,8 @@ func reachExternal(c Cluster) (Decision, bool) {
 		return reportNoContact(c)
 	}
 	return waitFor(reasons.QuorumLost, fmt.Sprintf("%d of %d voters are healthy: restart the others with their data. "+
-		"If their data is lost, remove spec.join, and run kubectl etcd recover with --force%s",
-		c.HealthyVoters(), c.Voters(), memberProblems(slices.Concat(c.Join.External, c.Members))), progress.RetryDelay)
+		"If their data is lost, remove spec.join, and run %s%s", c.HealthyVoters(), c.Voters(), c.command("recover", "--force"),
+		memberProblems(slices.Concat(c.Join.External, c.Members))), progress.RetryDelay)
 }
 
 // mightServeUnseen reports whether etcd may have a quorum that the operator cannot reach. A ready voter proves a quorum. A learner starts

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -65,7 +66,7 @@ func nextMove(c Cluster) (Member, string, bool) {
 	if len(c.FreeNodes) == 0 {
 		return Member{}, "", false
 	}
-	if m, ok := cordonedMember(c); ok && !triedWithin(c, 0, cordonRetry, reasons.NodeCordoned) {
+	if m, ok := cordonedMember(c); ok && (c.Want > 2 || !triedWithin(c, 0, cordonRetry, reasons.NodeCordoned)) {
 		return m, reasons.NodeCordoned, true
 	}
 	m, ok := crowdedMember(c)
@@ -85,13 +86,36 @@ func triedWithin(c Cluster, pace, retry time.Duration, reason string) bool {
 	return false
 }
 
-// cordonedMember finds a member on a cordoned node that cannot be drained: a cluster of one or two members needs all of them. In larger
-// ones, a drain stops one member at a time.
+// cordonedMember finds a member whose node cannot be drained until it has moved.
 func cordonedMember(c Cluster) (Member, bool) {
-	if c.Want > 2 {
-		return Member{}, false
+	return c.firstMember(func(m Member) bool { return mustMove(c, m) })
+}
+
+// mustMove reports whether m is on a cordoned node, and may not be evicted: a cluster of one or two members needs all of them. In larger
+// ones, a drain stops one member at a time, unless the spec asks for a move.
+func mustMove(c Cluster, m Member) bool {
+	return m.Cordoned == Yes && isStaying(m) && (c.Want <= 2 || HoldsEvictions(c))
+}
+
+// HoldsEvictions reports whether the PDB of three or more members allows no eviction, so that a drain waits for a move. That must hold
+// before any node is cordoned, because a drain evicts at once. It ends while a member on a cordoned node cannot move.
+func HoldsEvictions(c Cluster) bool {
+	seesNodes := c.count(func(m Member) bool { return m.Cordoned != Unknown }) > 0
+	mayMove := c.MoveOnDrain && c.Want > 2 && seesNodes && !forbidsMoves(c) && c.Versions.Downgrade.Target == ""
+	return mayMove && c.count(func(m Member) bool { return m.Cordoned == Yes && isVoter(m) && isStaying(m) && cannotMove(c, m) }) == 0
+}
+
+// cannotMove reports whether an eviction is better for m than to wait. On the node of another member, one failure would stop both.
+func cannotMove(c Cluster, m Member) bool {
+	if isMoving(m) {
+		return false // endMove decides
 	}
-	return c.firstMember(func(m Member) bool { return m.Cordoned == Yes && isStaying(m) })
+	onNode := countByDomain(c, nodeOf)
+	hasEmptyNode := slices.ContainsFunc(c.FreeNodes, func(free Topology) bool { return onNode[free.Node] == 0 })
+	hasFailed := slices.ContainsFunc(c.RecentReplacements, func(r RecentReplacement) bool {
+		return r.Member == m.Name && r.Reason == reasons.NodeCordoned && r.GiveUpReason != "" && r.GiveUpReason != uncordoned
+	})
+	return !m.Healthy() || !hasEmptyNode || hasFailed
 }
 
 // crowdedMember finds a member that shares its node or its zone with too many others. The target must have at least two members fewer, so

@@ -23,6 +23,8 @@ func (c *Cluster) parseMoves(a datadriven.CmdArg) bool {
 		for i, v := range a.Vals {
 			c.Recovery.Reuse.Topologies[c.Recovery.Reuse.Volumes[i]] = parsePlace(v)
 		}
+	case "move-on-drain":
+		c.MoveOnDrain = true
 	case "busy-elsewhere":
 		c.NoSlot = map[Slot]string{MoveSlot: "others come first"}
 	case "given-up", "spread", "spread-given-up":

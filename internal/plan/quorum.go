@@ -129,7 +129,7 @@ func adviseRecovery(c Cluster) string {
 	if c.Recovery.Phase == RecoveryChecking {
 		return "a recovery was requested" + refusedRecovery(c)
 	}
-	return "run kubectl etcd recover to see which data is left, and to recover the cluster from it" + refusedRecovery(c)
+	return "run " + c.command("recover") + " to see which data is left, and to recover the cluster from it" + refusedRecovery(c)
 }
 
 // refusedRecovery says what a recovery waits for before it stops any member, or why the request has no effect. Without a request, it

@@ -285,7 +285,7 @@ func ensureSafetySnapshot(c Cluster) (Decision, bool) {
 		return noDecision()
 	case c.isInterrupted() && !r.Force:
 		return c.awaitInRecovery("waiting for the cluster to respond before the safety snapshot; to skip it and lose the current data, " +
-			"use kubectl etcd recover --yes --force")
+			"use " + c.command("recover", "--yes --force"))
 	case !c.HasMemberList, r.SafetySnapshot.Problem != "" && r.Force:
 		return noDecision()
 	case r.SafetySnapshot.Problem != "":
@@ -324,7 +324,9 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 }
 
 // stopObstacle says why a member cannot be stopped, and what to do about it. It returns an empty string if nothing is known.
-func stopObstacle(c Cluster) string { return describeStopObstacle(c, "use kubectl etcd recover --yes") }
+func stopObstacle(c Cluster) string {
+	return describeStopObstacle(c, "use "+c.command("recover", "--yes"))
+}
 
 func describeStopObstacle(c Cluster, howToAsk string) string {
 	for _, m := range c.Members {
@@ -415,7 +417,7 @@ func (c Cluster) failRecovery(why string) (Decision, bool) {
 	}
 	if !c.canAbortRecovery() {
 		return noUsableData.mark(stall(reasons.NoUsableData, "the recovery cannot continue, and the previous members are already retired: "+why+
-			"; fix this cause, or choose other data with kubectl etcd restore --in-place"))
+			"; fix this cause, or choose other data with "+c.command("restore", "--in-place --from SNAPSHOT")))
 	}
 	return takeStep(RecordRecovery{RecoveryFailed, why}, reasons.RecoveryFailed,
 		"recovery aborted; the cluster keeps its members and its data: "+why)

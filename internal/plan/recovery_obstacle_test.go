@@ -10,7 +10,7 @@ func checkObstacle(t *testing.T, c Cluster, d Decision) {
 	t.Helper()
 	v, got := Recovering(c, d)
 	for obstacle, words := range map[RecoveryObstacle]string{
-		hasNoEffect: "spec.recovery has no effect: ", noUsableData: "kubectl etcd restore --in-place",
+		hasNoEffect: "spec.recovery has no effect: ", noUsableData: "restore demo --in-place",
 	} {
 		if v.Holds && !d.Advances() && (got == obstacle) != strings.Contains(v.Message, words) {
 			t.Errorf("the obstacle is %q, but the message says: %s", got, v.Message)

@@ -183,8 +183,8 @@ func chooseSource(c Cluster) (DataSource, Decision, bool) {
 	case !found, c.lacksNamedVolume(newest):
 		d, ok = c.failRecovery("the data cannot be used: " + r.sourceProblems())
 	case !suffices:
-		d, ok = c.failRecovery(fmt.Sprintf("the recovery could lose more writes than you confirmed: %s; to recover from %[2]s, "+
-			"use kubectl etcd recover --from %[2]s", r.sourceProblems(), newest.Name))
+		d, ok = c.failRecovery(fmt.Sprintf("the recovery could lose more writes than you confirmed: %s; to recover from %s, "+
+			"use %s", r.sourceProblems(), newest.Name, c.command("recover", "--from", newest.Name)))
 	}
 	return newest, d, ok
 }
@@ -231,9 +231,9 @@ func (c Cluster) skipAdvice(s DataSource, suffices bool) (string, RecoveryObstac
 	case c.Recovery.awaitsInitialData():
 		return "; " + c.Origin.otherVolumesAdvice(), ""
 	case suffices && (!c.IsResponding(s.Member) || c.isSpare(s.Member)):
-		return "; to skip it, use kubectl etcd recover --yes --force", ""
+		return "; to skip it, use " + c.command("recover", "--yes --force"), ""
 	case !c.canAbortRecovery():
-		return "; if it is lost, use kubectl etcd restore --in-place with a snapshot, or with --from previous --force", noUsableData
+		return "; if it is lost, use " + c.command("restore", "--in-place") + " with a snapshot, or with --from previous --force", noUsableData
 	}
 	return "", ""
 }

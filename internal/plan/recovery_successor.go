@@ -201,7 +201,7 @@ func awaitSuccessorData(c Cluster, source DataSource) (Decision, bool) {
 	case n.Lacks == LacksNodeCapacity && c.Recovery.IsInitial:
 		n.Problem += "; free capacity for one more Pod"
 	case n.Lacks == LacksNodeCapacity && c.Recovery.Phase == RecoveryChecking && !c.InMemory:
-		n.Problem += "; free capacity for one more Pod, or pause the members first with kubectl etcd recover --yes --force"
+		n.Problem += "; free capacity for one more Pod, or pause the members first with " + c.command("recover", "--yes --force")
 	}
 	doing := map[SuccessorState]string{
 		SuccessorStarting:  "is starting, and will restore",

@@ -159,7 +159,7 @@ func isResolved(c Cluster, a Attempt) bool {
 
 // Report says what has not helped, and what a user can do.
 func (a Attempt) Report() string {
-	const findLoad = "look for a busy client with kubectl etcd top, or give the members more CPU or faster disks"
+	const findLoad = "look for a busy client with kubectl etcd top CLUSTER --clients, or give the members more CPU or faster disks"
 	switch {
 	case a.Step == leaderRemediation:
 		return fmt.Sprintf("transferring leadership away from %s did not help, so the operator will not transfer it again: %s", a.Member,
@@ -169,14 +169,14 @@ func (a Attempt) Report() string {
 			findLoad)
 	case a.Step == hashingRemediation:
 		return fmt.Sprintf("%s hashes its whole database at every compact hash check, which stalls its writes; "+
-			"the operator gave up after %d remediation attempts: run kubectl etcd compact", a.Member, a.Times)
+			"the operator gave up after %d remediation attempts: run kubectl etcd compact CLUSTER", a.Member, a.Times)
 	case a.Outcome == OOMKilled:
 		return fmt.Sprintf("%s was OOM-killed during defragmentation, so the operator will not retry: raise spec.resources.limits.memory, "+
 			"or delete keys", a.Member)
 	case a.Step == defragRemediation:
 		return fmt.Sprintf("%d defragmentations of %s freed no space, so the operator will not retry: check the etcd container log; raise "+
-			"spec.storage.size or options.quotaBackendBytes, delete keys, or try again with kubectl etcd defrag", a.Times, a.Member)
+			"spec.storage.size or options.quotaBackendBytes, delete keys, or try again with kubectl etcd defrag CLUSTER", a.Times, a.Member)
 	}
-	return fmt.Sprintf("compaction freed none of the %d MiB in use: see what takes them with kubectl etcd usage, "+
+	return fmt.Sprintf("compaction freed none of the %d MiB in use: see what takes them with kubectl etcd usage CLUSTER, "+
 		"or raise options.quotaBackendBytes", a.Before>>20)
 }

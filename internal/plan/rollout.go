@@ -230,7 +230,7 @@ func reportRolloutFailure(c Cluster) (Decision, bool) {
 	if held := c.membersThat(awaitsPodDeletion); len(held) > 0 {
 		outcome = "to roll back to the previous configuration, delete these Pods: " + memberNames(held)
 	}
-	how := "to retry, change the spec or run kubectl etcd restart with the name of the cluster"
+	how := "to retry, change the spec or run " + c.command("restart")
 	if c.Rollout.WillRetry {
 		how = fmt.Sprintf("the operator retries the rollout every %s, and when the spec changes", RefusedRetry)
 	}

@@ -7,10 +7,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// mightFindNoNode reports whether a restart of m could cause a long outage: its node is cordoned, so its next Pod may find no node, and a
-// cluster of one or two members needs all of them. Such a member keeps its Pod until it has moved, or until its node is uncordoned.
+// mightFindNoNode reports whether a restart of m could cause a long outage: its node is cordoned, so its next Pod may find no node, and the
+// cluster cannot or should not do without it. Such a member keeps its Pod until it has moved, or until its node is uncordoned.
 func mightFindNoNode(c Cluster, m Member) bool {
-	return c.Want <= 2 && m.Cordoned == Yes && isHealthyVoter(m) && isStaying(m) && !m.OverridesOnDelete && !c.Rollout.OnDelete
+	return mustMove(c, m) && isHealthyVoter(m) && !m.OverridesOnDelete && !c.Rollout.OnDelete
 }
 
 // mightStayDown reports whether m would stay down after a restart, because it finds no node or because its certificate was deleted.
@@ -23,8 +23,12 @@ func awaitNode(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
+	harm := "cause an outage"
+	if c.Want > 2 {
+		harm = "lower the fault tolerance"
+	}
 	return waitFor(reasons.RestartRefused, fmt.Sprintf("cannot restart %s to update its %s: its new Pod might be unschedulable, "+
-		"which would cause an outage%s", m.Name, m.RestartChanges, cordonNote(c)), progress.RepairDelay)
+		"which would %s%s", m.Name, m.RestartChanges, harm, cordonNote(c)), progress.RepairDelay)
 }
 
 // moveAfterDowngrade returns a reason to cancel a downgrade if a member cannot restart on its cordoned node, but could move to another

@@ -51,7 +51,8 @@ func describeNewMember(c Cluster, d Decision) string {
 func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 	t.Helper()
 	c := Cluster{
-		Want: 3, ClusterID: 0xc1, HasMemberList: true, OrdinalsRecorded: true, ProgressDeadline: 10 * time.Minute, MaxReplacementsPerHour: 5,
+		Origin: PreviousClusterSigns{Namespace: "prod", Name: "demo"},
+		Want:   3, ClusterID: 0xc1, HasMemberList: true, OrdinalsRecorded: true, ProgressDeadline: 10 * time.Minute, MaxReplacementsPerHour: 5,
 		KeepSetAsideFor: 24 * time.Hour, NodeLossGrace: 5 * time.Minute, Activities: Activities{SnapshotRunning: No},
 	}
 	for _, a := range d.CmdArgs {

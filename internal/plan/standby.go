@@ -112,7 +112,7 @@ func awaitPromotion(c Cluster) (Decision, bool) {
 	case c.count(isOutdatedPod) > 0:
 		return waitFor(reasons.Restoring, "waiting for the standby Pod to restart with the new configuration"+problems, progress.RetryDelay)
 	}
-	promote := fmt.Sprintf("kubectl etcd -n %s promote %s", c.Origin.Namespace, c.Origin.Name)
+	promote := c.command("promote")
 	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.Standby, RequeueAfter: progress.RepairDelay,
 		Message: "following the archive; to promote the standby, run: " + promote + laterSettings(c)}, true
 }

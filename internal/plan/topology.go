@@ -70,6 +70,10 @@ func crowdedDomains(c Cluster) AvoidedDomains {
 	if old.MoveReason == reasons.NodeCrowded && !old.Leaving() { // once it is leaving, its replacement has joined
 		return noBetterDomains(others, old.Topology)
 	}
+	if old.MoveReason == reasons.NodeCordoned && c.Want > 2 && !old.Leaving() { // an eviction is better than a shared node
+		occupied := domainsWithAtLeast(countByDomain(others, nodeOf), 1)
+		return AvoidedDomains{Nodes: occupied, Strict: true, CrowdedZones: fullerDomains(others, old.Topology, zoneOf)}
+	}
 	return AvoidedDomains{Nodes: fullerDomains(others, old.Topology, nodeOf), Zones: fullerDomains(others, old.Topology, zoneOf)}
 }
 

@@ -158,6 +158,6 @@ func explainWithheld(c Cluster) string {
 	if refusal := etcdversion.CheckChange(from, to, c.InMemory).Refusal; refusal != "" {
 		return text + ". That downgrade is impossible: " + refusal
 	}
-	return fmt.Sprintf("%s. To downgrade instead, add the annotation %s, or run: kubectl etcd -n %s upgrade %s --to %s",
-		text, v.Withheld.Consent, c.Origin.Namespace, c.Origin.Name, v.Withheld.Version)
+	return fmt.Sprintf("%s. To downgrade instead, add the annotation %s, or run: %s",
+		text, v.Withheld.Consent, c.command("upgrade", "--to", v.Withheld.Version))
 }

@@ -182,7 +182,8 @@ var clusters = []Reason{
 		"See the message for why the replacement could not take over.",
 	},
 	{NodeCordoned,
-		"The member moved because its node is cordoned. Draining the node with the member on it would have interrupted the cluster.", ""},
+		"The member moved because its node is cordoned. Draining the node with the member on it would have interrupted the cluster, " +
+			"or cost its fault tolerance.", ""},
 	{NodeCrowded, "The member moved because too many members were on its node or in its zone.", ""},
 	{AwaitingReplacement, "A new setting requires new members, and with `spec.updateStrategy` `OnDelete` you choose when.",
 		"Annotate the EtcdMembers one by one with `etcd-operator.cozystack.io/replace=true`."},
@@ -333,6 +334,15 @@ var clusters = []Reason{
 	{VolumeFull, "The volume of a member is full and cannot be enlarged.", "Have the member replaced: use the command in the message."},
 	{RetainingVolume, "The operator removes the ownerReference from a PVC, so that the PVC is retained when the cluster is deleted.", ""},
 	{OwningVolume, "The operator adds an ownerReference to a PVC, so that the PVC is deleted together with the cluster.", ""},
+
+	// Entries of the history.
+	{Outage, "The cluster has stopped serving, the cause has become clearer, or it serves again.", "See `kubectl etcd history`."},
+	{QuorumGone, "The data of a majority is gone, so the cluster cannot recover by itself.",
+		"[Recover it](../operations/recovery.md#when-the-cluster-does-not-serve)."},
+	{Replacement, "The replacement of a member has begun or ended.", ""},
+	{Rollout, "A rollout has begun or ended.", ""},
+	{Restore, "A restore or a recovery has begun or ended.", ""},
+	{KeyRestore, "Somebody has run `kubectl etcd restore-keys`.", ""},
 
 	// Versions.
 	{VersionRefused, "The cluster cannot change to `spec.version` in one step.", "Set the version that the message names."},

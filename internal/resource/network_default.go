@@ -78,6 +78,7 @@ func DefaultPolicy(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) *netw
 	p.Spec.PolicyTypes = []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}
 	p.Spec.Egress = nil
 	p.allowFrom(nil, v1alpha2.NetworkPeer{}, operator, allShards(operator))
+	p.allowFrom(tcpPorts(ClientPort), applicationPeers(c)...)
 	// A network plugin without port ranges opens only the first port of each, so one begins with the metrics port.
 	others := tcpPorts(1, MetricsPort)
 	others[0].EndPort = new(int32(ClientPort - 1))

@@ -43,6 +43,7 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 	m.allowFrom(tcpPorts(ClientPort, PeerPort, MetricsPort, task.ProgressPort), operator, shards)
 	m.allowFrom(tcpPorts(ClientPort), helpers, agents)
 	m.allowFrom(tcpPorts(ClientPort), clients...)
+	m.allowFrom(tcpPorts(ClientPort), applicationPeers(c)...)
 	m.allowFrom(tcpPorts(MetricsPort), spec.Metrics...)
 	m.allowTo(tcpPorts(ClientPort, PeerPort), members)
 	m.allowExternalMembers(c)

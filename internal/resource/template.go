@@ -116,6 +116,20 @@ func ChangesPlacement(a, b v1alpha2.MemberTemplate) bool {
 	return !equality.Semantic.DeepEqual(onlyA, onlyB)
 }
 
+// ChangedFields names the fields in which two templates differ.
+func ChangedFields(a, b v1alpha2.MemberTemplate) (names []string) {
+	for _, field := range MemberFields {
+		var onlyA, onlyB v1alpha2.MemberTemplate
+		isField := func(f MemberField) bool { return f == field }
+		copyFields(&onlyA, &a, isField)
+		copyFields(&onlyB, &b, isField)
+		if !equality.Semantic.DeepEqual(onlyA, onlyB) {
+			names = append(names, field.Name)
+		}
+	}
+	return names
+}
+
 // FailedRollout returns status.rollout.failed, which describes the settings with which a member of c failed to start, or nil.
 func FailedRollout(c *v1alpha2.EtcdCluster) *v1alpha2.FailedRollout {
 	if c.Status.Rollout == nil {

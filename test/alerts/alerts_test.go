@@ -70,6 +70,19 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 			etcd_operator_cluster_available{$cluster} 0x60
 			etcd_operator_cluster_members{$cluster, state="healthy"} 1x60`,
 			"EtcdClusterUnavailable EtcdMembersUnhealthy"},
+		{"one outage pages once", `
+			etcd_operator_cluster_available{$cluster} 0x60
+			etcd_server_has_leader{$member} 0x60
+			etcd_operator_cluster_rpo_seconds{$cluster} 9999x60
+			etcd_operator_cluster_rpo_promised_seconds{$cluster} 62x60
+			etcd_operator_snapshot_schedule_success_due_timestamp_seconds{$cluster, schedule="daily"} -9999x60
+			etcd_operator_archive_lag_seconds{$cluster, schedule="daily"} 290x60
+			etcd_operator_archive_period_seconds{$cluster, schedule="daily"} 2x60
+			etcd_operator_archive_snapshot_needed{$cluster, schedule="daily"} 1x60`, "EtcdClusterUnavailable"},
+		{"a schedule was suspended", `
+			etcd_operator_cluster_risk{$cluster, check="BackupOld"} 1x60
+			etcd_operator_cluster_rpo_seconds{$cluster} 4600x60
+			etcd_operator_cluster_rpo_promised_seconds{$cluster} 4500x60`, "EtcdBackupOld"},
 		{"one of two clusters of the same name is unavailable", `
 			etcd_operator_cluster_available{$cluster} 0x60
 			etcd_operator_cluster_available{namespace="b", cluster="demo", etcd_cluster="demo"} 1x60
@@ -167,9 +180,8 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 
 func TestEachRiskFiresOnce(t *testing.T) {
 	const (
-		running   = `etcd_operator_cluster_members{$cluster, state="wanted"} 3x60`
-		slowDisk  = `etcd_operator_member_slow{$cluster, member="demo-x", cause="SlowDisk"} 1x60`
-		scheduled = `etcd_operator_snapshot_schedule_success_due_timestamp_seconds{$cluster, schedule="monthly"} 9999x60`
+		running  = `etcd_operator_cluster_members{$cluster, state="wanted"} 3x60`
+		slowDisk = `etcd_operator_member_slow{$cluster, member="demo-x", cause="SlowDisk"} 1x60`
 	)
 	risk := func(check string) string {
 		return `etcd_operator_cluster_risk{$cluster, check="` + check + `"} 1x60` + "\n"
@@ -186,8 +198,7 @@ func TestEachRiskFiresOnce(t *testing.T) {
 		{"a joining cluster does not serve yet", plain, risk("JoinOpen") + `etcd_operator_cluster_members{$cluster, state="wanted"} _x60`, ""},
 		{"a disk is a little slow", plain, risk("SlowDisk"), "SlowDisk"},
 		{"EtcdMemberSlow covers only its cause", plain, risk("SlowDisk") + risk("SlowNetwork") + slowDisk, "SlowNetwork"},
-		{"an old backup has no schedule", plain, risk("BackupOld"), "BackupOld"},
-		{"EtcdSnapshotOverdue covers a schedule", plain, risk("BackupOld") + risk("OneMember") + scheduled, "OneMember"},
+		{"EtcdBackupOld covers a backup", plain, risk("BackupOld") + risk("OneMember"), "OneMember"},
 		{"only a CA needs an earlier warning", plain, risk("CertificateEnds") + risk("CAEnds"), "CAEnds"},
 		{"no other alert counts elections", plain, risk("LeaderChanges"), "LeaderChanges"},
 		{"EtcdLeaderChangesOften counts elections", withMembers, risk("LeaderChanges"), ""},

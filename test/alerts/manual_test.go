@@ -65,7 +65,7 @@ func TestDashboardsHaveValidQueries(t *testing.T) {
 	if err != nil || len(files) != 2 {
 		t.Fatalf("found %v: %v", files, err)
 	}
-	variables := strings.NewReplacer("$__rate_interval", "5m", "$namespace", "default", "$cluster", "demo")
+	variables := strings.NewReplacer("$__rate_interval", "5m", "$__range", "3h", "$namespace", "default", "$cluster", "demo")
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -86,6 +86,28 @@ func TestDashboardsHaveValidQueries(t *testing.T) {
 					t.Errorf("%s, %s: %v", file, panel.Title, err)
 				}
 			}
+		}
+	}
+}
+
+func TestValuesDropAnAlertAndAddALabel(t *testing.T) {
+	for _, chart := range []string{"etcd-operator", "etcd-cluster"} {
+		alerts := renderAlerts(t, chart, "--set", "alerts.disabled={EtcdClusterUnavailable}")
+		if alerts["EtcdClusterUnavailable"] != "" || !strings.Contains(alerts["EtcdArchiveBehind"], "lag") ||
+			strings.Contains(alerts["EtcdArchiveBehind"], "unless") {
+			t.Errorf("%s must drop the alert, and let the others report an outage: %v", chart, alerts)
+		}
+		render := func(values string) (string, error) {
+			out, err := exec.Command("../../hack/render-chart.sh", "--set", "alerts.enabled=true,"+values,
+				"--show-only", "templates/alerts.yaml", "../../charts/"+chart).CombinedOutput()
+			return string(out), err
+		}
+		out, err := render("alerts.ruleLabels.team=storage,alerts.ruleLabels.severity=none")
+		if err != nil || strings.Count(out, "team: storage") != strings.Count(out, "alert: ") || strings.Contains(out, "severity: none") {
+			t.Errorf("%s must add the label to each alert: %v\n%s", chart, err, out)
+		}
+		if out, err := render("alerts.disabled={EtcdTypo}"); err == nil || !strings.Contains(out, "no alert named EtcdTypo") {
+			t.Errorf("%s accepts a typo: %s", chart, out)
 		}
 	}
 }

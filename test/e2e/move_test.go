@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/onsi/gomega"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -69,6 +70,30 @@ func TestDrainMovesMembersOfSmallClusters(t *testing.T) {
 			w.stopAndVerify(w.load)
 		})
 	}
+}
+
+// This test is not parallel, because it drains nodes. The first drain finds the fourth node. The second finds none without a member.
+func TestDrainOfALocalDiskWaitsForAMoveOrEvicts(t *testing.T) {
+	testbed.UseFourNodes(t)
+	c := newCluster(t, func(o *v1alpha2.EtcdCluster) { o.Spec.MemberReplacement.MoveOnDrain = true })
+	c.awaitReady(3)
+	w := &busyCluster{c, c.startLoad()}
+	first := w.pod(w.leader())
+	w.Expect(apierrors.IsTooManyRequests(evict(w.ctx, first))).To(gomega.BeTrue(), "the PDB must refuse an eviction")
+	w.drain(first.Spec.NodeName)
+	w.Expect(w.get().Status.ReadyMembers).To(gomega.BeNumerically(">=", 3))
+	w.awaitGone(first.Name)
+	w.awaitReady(3)
+	w.Expect(w.nodesOf()).To(gomega.And(gomega.HaveLen(3), gomega.Not(gomega.HaveKey(first.Spec.NodeName))))
+
+	second := w.pods()[0]
+	w.drain(second.Spec.NodeName)
+	w.await("the evicted member waits for its node", func() { w.Expect(isUnschedulable(w.pod(second.Name))).To(gomega.BeTrue()) })
+	_, err := testbed.Kubectl(t, "uncordon", second.Spec.NodeName)
+	w.Expect(err).NotTo(gomega.HaveOccurred())
+	w.awaitReady(3)
+	w.Expect(w.replacements()).To(gomega.ConsistOf(first.Name + " NodeCordoned"))
+	w.stopAndVerify(w.load)
 }
 
 // This test is not parallel, because it cordons all nodes.

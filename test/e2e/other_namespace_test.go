@@ -5,7 +5,7 @@ package e2e
 import (
 	"fmt"
 	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
@@ -26,8 +27,6 @@ type shop struct {
 func newShop(t *testing.T) shop {
 	t.Helper()
 	s := shop{newExample(t), testbed.Namespace(t)}
-	const kubectl = "localhost/kubectl:e2e"
-	s.Expect(testbed.Image(t, kubectl, filepath.Join(testbed.Programs(), "kubectl")+"=/usr/local/bin/kubectl")).To(gomega.Succeed())
 	dir := t.TempDir()
 	s.Expect(writeFiles(dir, map[string][]byte{"shop.yaml": s.readExample("other-namespace/shop.yaml",
 		"namespace: etcd", "namespace: "+s.namespace, ".etcd.svc", "."+s.namespace+".svc",
@@ -35,7 +34,7 @@ func newShop(t *testing.T) shop {
 	s.await("the namespace has its ServiceAccount", func() {
 		s.Expect(testbed.Kubectl(t, "apply", "--namespace="+s.home, "-f", dir)).NotTo(gomega.ContainSubstring("Warning"))
 	})
-	s.applyExample("other-namespace", "namespace: shop", "namespace: "+s.home, "registry.example/kubectl:v1", kubectl)
+	s.applyExample("other-namespace", "namespace: shop", "namespace: "+s.home)
 	s.awaitWrite()
 	return s
 }
@@ -70,15 +69,23 @@ func TestApplicationInAnotherNamespaceFollowsARenewalAndIsNotRoot(t *testing.T) 
 		})
 	}
 
-	first := s.issuedSecret("demo-client-shop")[corev1.TLSCertKey]
-	source := &corev1.Secret{Namespace: s.namespace, Name: "demo-client-shop"}
-	s.Expect(testbed.Patch(s.ctx, source, client.RawPatch("application/merge-patch+json", []byte(`{"data":null}`)))).To(gomega.Succeed())
-	renewed := s.issuedSecret(source.Name)[corev1.TLSCertKey]
+	secret := &corev1.Secret{Namespace: s.home, Name: "etcd-client"}
+	certificate := func() []byte {
+		s.Expect(testbed.Get(s.ctx, client.ObjectKeyFromObject(secret), secret)).To(gomega.Succeed())
+		return secret.Data[corev1.TLSCertKey]
+	}
+	first := slices.Clone(certificate())
+	s.Expect(testbed.Patch(s.ctx, secret, client.RawPatch("application/merge-patch+json", []byte(`{"data":null}`)))).To(gomega.Succeed())
+	s.await("the Secret has a new certificate", func() { s.Expect(certificate()).NotTo(gomega.BeEmpty()) })
+	renewed := certificate()
 	s.Expect(renewed).NotTo(gomega.Equal(first))
 	s.await("the new certificate is in the application's Pod", func() {
 		s.Expect(s.mountedCertificate()).To(gomega.Equal(renewed))
 	})
 	s.awaitWrite()
+
+	s.change(func(o *v1alpha2.EtcdCluster) { o.Spec.TLS.Client.Auto.Applications = nil })
+	s.await("the Secret is emptied", func() { s.Expect(certificate()).To(gomega.BeEmpty()) })
 }
 
 func TestApplicationInAnotherNamespaceFollowsANewCA(t *testing.T) {

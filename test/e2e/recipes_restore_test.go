@@ -3,10 +3,13 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/onsi/gomega"
+	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
@@ -61,8 +64,51 @@ func TestRecipeMovesAClusterToAnotherNamespace(t *testing.T) {
 	there.createSecrets()
 	r.words["-n there"] = "-n " + there.namespace
 	r.words["here/"] = r.namespace + "/"
-	r.runRecipe("backup.md#move-a-cluster-to-another-namespace", "")
-	there.copyNamed("demo").expectData("first")
+	r.runRecipe("backup.md#move-a-cluster-to-another-namespace", "snapshot create")
+	var printed v1alpha2.EtcdCluster
+	manifest := r.runRecipe("backup.md#move-a-cluster-to-another-namespace", "etcd restore")
+	r.Expect(yaml.Unmarshal([]byte(manifest), &printed)).To(gomega.Succeed())
+	bootstrap, err := yaml.Marshal(map[string]any{"spec": map[string]any{"bootstrap": printed.Spec.Bootstrap}})
+	r.Expect(err).NotTo(gomega.HaveOccurred())
+	there.edit("EtcdCluster", string(bootstrap))
+	there.edit("EtcdSnapshotSchedule", "spec: {destination: {s3: {key: there/demo}}}")
+	there.enter("kubectl apply -f etcd.yaml")
+	there.awaitReady(1)
+	there.expectData("first")
+	there.await("the new cluster has a backup", func() { there.Expect(there.get().Status.LastSnapshot).NotTo(gomega.BeNil()) })
+	r.words["-n there"] += " || true" // the small cluster of this test has other risks
+	r.Expect(r.runRecipe("backup.md#move-a-cluster-to-another-namespace", "doctor")).
+		To(gomega.And(gomega.ContainSubstring(there.namespace), gomega.Not(gomega.ContainSubstring("NoBackup"))))
+}
+
+func TestRecipeUndeletesANamespaceOfAControlPlane(t *testing.T) {
+	parallel(t, 1)
+	r := newReader(t, 1).withArchive().start()
+	r.awaitArchiving()
+	lost := []string{"/registry/namespaces/team", "/registry/pods/team/a", "/registry/services/specs/team/b"}
+	for _, key := range append(lost, "/registry/namespaces/team-b", "/registry/pods/team-b/a") {
+		r.runPlugin("exec", r.name, "--", "put", key, "x")
+	}
+	r.words[`--until "10m ago"`] = fmt.Sprintf("--until-revision %d --apply", r.write("good"))
+	r.runPlugin("exec", r.name, "--", "del", "--prefix", "/registry/")
+	r.awaitArchived("--until-revision", fmt.Sprint(r.write("later")))
+	r.runRecipe("continuous-backup.md#undelete-a-namespace-of-a-control-plane", "")
+	r.Expect(strings.Fields(r.runPlugin("exec", r.name, "--", "get", "--prefix", "/registry/", "--keys-only"))).To(gomega.Equal(lost))
+	r.await("the history has the restore", func() { r.Expect(r.runPlugin("history", r.name)).To(gomega.ContainSubstring("2 keys set back")) })
+}
+
+func TestRecipeClonesAClusterIntoAnotherNamespace(t *testing.T) {
+	parallel(t, 2)
+	r := newReader(t, 1).withArchive().start()
+	r.awaitArchiving()
+	staging := r.elsewhere()
+	staging.createSecrets()
+	staging.words["-n staging"] = "-n " + staging.namespace
+	staging.words["--like prod/"] = "--like " + r.namespace + "/"
+	staging.words[`--until "10m ago"`] = "--timeline " + r.get().Status.ClusterID // the archive is not so old
+	staging.runRecipe("backup.md#clone-a-cluster", "")
+	staging.enter("kubectl apply -f clone.yaml")
+	staging.copyNamed("demo").expectData("first")
 }
 
 func TestRecipeRestoresFromRetainedVolumes(t *testing.T) {

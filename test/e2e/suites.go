@@ -110,7 +110,9 @@ var suites = map[string][]string{
 		"TestRecipeBringsBackDeletedKeys",
 		"TestRecipeCreatesAClusterAgain",
 		"TestRecipeGoesBackToASnapshotAndUndoesThat",
+		"TestRecipeClonesAClusterIntoAnotherNamespace",
 		"TestRecipeMovesAClusterToAnotherNamespace",
+		"TestRecipeUndeletesANamespaceOfAControlPlane",
 		"TestRecipePromotesAStandbyInADrillAndAfterALoss",
 		"TestRecipeRecoversFromALostQuorum",
 		"TestRecipeRestoresACopyOfADatabaseFile",
@@ -134,6 +136,7 @@ var suites = map[string][]string{
 	"nodes": {
 		"TestClusterLivesInARestrictedNamespace",
 		"TestDrainMovesMembersOfSmallClusters",
+		"TestDrainOfALocalDiskWaitsForAMoveOrEvicts",
 		"TestDrainOfASecondNodeIsRefusedWhileAMemberIsDown",
 		"TestExpiredCertificatesAreReplacedWithoutLosingData",
 		"TestIdleClusterCausesNoWrites",
@@ -239,7 +242,8 @@ var suites = map[string][]string{
 		"TestClusterWithoutVolumesRecoversFromTheArchive",
 		"TestDeletedObjectsAndADeletedNamespaceComeBackFromTheArchive",
 	},
-	"clouds": {"TestEachStoreSavesVerifiesExpiresAndRestoresAPoint"},
+	"monitoring": {"TestPrometheusFollowsAStoppedBackupAndAnOutage"},
+	"clouds":     {"TestEachStoreSavesVerifiesExpiresAndRestoresAPoint"},
 	"takeover": {
 		"TestClustersOfVersion05GoOnWithoutARestart", "TestDamagedClustersOfVersion05AreRepaired",
 		"TestMigrationIsRepeatedOrUndoneAfterEachWrite",

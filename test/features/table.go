@@ -64,7 +64,7 @@ var Table = []Feature{
 	{Name: New, IsOrigin: true, Fields: []string{
 		"replicas", "version", "resources", "storage.size", "storage.storageClassName", "imagePullSecrets", "progressDeadlineSeconds",
 		"serviceAccountName", "storage.volumeAttributesClassName",
-		"memberReplacement.nodeLossGracePeriodSeconds", "memberReplacement.maxPerHour",
+		"memberReplacement.nodeLossGracePeriodSeconds", "memberReplacement.maxPerHour", "memberReplacement.moveOnDrain",
 	}},
 	{Name: Restored, IsOrigin: true, Fields: []string{"bootstrap"}},
 	{Name: TakenOver, IsOrigin: true, Fields: []string{"headlessService"}},

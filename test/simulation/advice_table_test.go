@@ -74,8 +74,11 @@ var adviceCases = []adviceCase{
 	{"NoBackup suspended", given("", yearlySchedule, editSchedule("suspend", "true")),
 		does("Remove `suspend` from the EtcdSnapshotSchedule yearly", editSchedule("suspend", "null"))},
 	{"BackupOld", given("", oneSnapshot, daysPass(8)), runs("snapshot create")},
-	{"BackupOld two schedules", given("", oneSnapshot, yearlySchedule, continuousSchedule, (*admin).wait, daysPass(8)),
-		runs("snapshot create")},
+	{"BackupOld suspended", given("", yearlySchedule, oneSnapshot, editSchedule("suspend", "true"), editSchedule("schedule", "'@daily'"),
+		daysPass(3)), does("Remove `suspend` from the EtcdSnapshotSchedule yearly", editSchedule("suspend", "null"))},
+	{"BackupOld deleted", given("", yearlySchedule, oneSnapshot, editSchedule("schedule", "'@daily'"), (*admin).wait, func(a *admin) {
+		a.must(a.store.Delete(a.t.Context(), stored[*v1alpha2.EtcdSnapshotSchedule](a.world)[0].DeepCopy()))
+	}, daysPass(3)), runs("schedule set")},
 	{"SourceNotArchived", given("", continuousSchedule, edit("bootstrap.restore", "{orEmpty: true, "+otherArchive+"}")),
 		sets("bootstrap.restore.source", "{s3: {key: demo}}")},
 	{"OperatorDisabled", given("", func(a *admin) { a.annotate(map[string]string{v1alpha2.AnnotationReconcile: "disabled"}) }),

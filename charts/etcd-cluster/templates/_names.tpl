@@ -36,22 +36,20 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- end -}}
 {{- range $name, $user := $declared -}}
 {{- $secret := $user.passwordSecretRef -}}
-{{- if $user.password -}}
+{{- if or $user.password $user.generatePassword -}}
 {{- $secret = dict "name" (include "etcd-cluster.userSecret" (dict "cluster" $cluster "user" $name)) -}}
-{{- else if not $secret -}}
-{{- fail (printf "user %s has no password: set users.%s.password or users.%s.passwordSecretRef" $name $name $name) -}}
 {{- end -}}
 {{- $granted := $user.roles | default list -}}
 {{- if $user.permissions -}}
 {{- $granted = append $granted $name -}}
 {{- $roles = append $roles (dict "name" $name "permissions" $user.permissions) -}}
 {{- end -}}
-{{- $users = append $users (dict "name" $name "passwordSecretRef" $secret "roles" $granted) -}}
+{{- $entry := dict "name" $name "roles" $granted -}}
+{{- with $secret }}{{ $_ := set $entry "passwordSecretRef" . }}{{ end -}}
+{{- $users = append $users $entry -}}
 {{- end -}}
 {{- if .Values.rootPassword -}}
 {{- $_ := set $auth "rootCredentialsSecretRef" (dict "name" (printf "%s-root" $cluster)) -}}
-{{- else if and $declared (not $auth.rootCredentialsSecretRef) -}}
-{{- fail "users need the user root: set rootPassword, or spec.auth.rootCredentialsSecretRef" -}}
 {{- end -}}
 {{- /* rootPassword alone enables authentication too. Otherwise removing the last user would open etcd to every client. */ -}}
 {{- if and (or $declared .Values.rootPassword) (kindIs "invalid" $auth.enabled) -}}

@@ -17,7 +17,7 @@ stringData:
   password: {{ quote . }}
 {{- end }}
 {{- range $name, $user := .Values.users }}
-{{- with ($user).password }}
+{{- if or ($user).password ($user).generatePassword }}
 ---
 apiVersion: v1
 kind: Secret
@@ -26,12 +26,18 @@ metadata:
   namespace: {{ $.Release.Namespace }}
   labels:
     {{- include "etcd-cluster.labels" $ | nindent 4 }}
-  {{- with include "etcd-cluster.annotations" $ | fromYaml }}
+  {{- $annotations := include "etcd-cluster.annotations" $ | fromYaml }}
+  {{- if not $user.password }}
+  {{- $_ := set $annotations "etcd-operator.cozystack.io/generate-password" "true" }}
+  {{- end }}
+  {{- with $annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 stringData:
   username: {{ $name | quote }}
+  {{- with $user.password }}
   password: {{ quote . }}
+  {{- end }}
 {{- end }}
 {{- end }}

@@ -2,13 +2,24 @@
 {{- define "etcd-operator.alerts" -}}
 {{- $page := printf "%s/../reference/alerts.md" (trimSuffix "/" .Values.alerts.manual) | replace "/operations/../" "/" }}
 {{- $groups := include "etcd-operator.alertsWithRunbooks" . | fromYamlArray }}
+{{- $unknown := .Values.alerts.disabled | default list }}
 {{- range $groups }}
+{{- $kept := list }}
 {{- range .rules }}
-{{- $_ := unset . "runbook" }}
+{{- $unknown = without $unknown .alert }}
+{{- if not (has .alert ($.Values.alerts.disabled | default list)) }}
+{{- $kept = append $kept . }}
+{{- end }}
+{{- $_ := set . "labels" (merge .labels ($.Values.alerts.ruleLabels | default dict)) }}
+{{- $_ = unset . "runbook" }}
 {{- if $.Values.alerts.manual }}
 {{- $_ = set .annotations "runbook_url" (printf "%s#%s" $page (lower .alert)) }}
 {{- end }}
 {{- end }}
+{{- $_ := set . "rules" $kept }}
+{{- end }}
+{{- with $unknown }}
+{{- fail (printf "alerts.disabled: these values create no alert named %s" (join ", " .)) }}
 {{- end }}
 {{- toYaml $groups }}
 {{- end -}}
@@ -23,6 +34,11 @@
 {{- $value := "{{ $value }}" }}
 {{- $duration := "{{ $value | humanizeDuration }}" }}
 {{- $percentage := "{{ $value | humanizePercentage }}" }}
+{{- /* One outage pages once: the alerts that it causes leave it to EtcdClusterUnavailable, unless that is disabled. */}}
+{{- $down := `max by (namespace, etcd_cluster) (etcd_operator_cluster_available) == 0` }}
+{{- $down = printf `%s and max by (namespace, etcd_cluster) (etcd_operator_cluster_members{state="wanted"}) > 0` $down }}
+{{- $unlessDown := printf "unless on (namespace, etcd_cluster) (%s)" $down }}
+{{- if has "EtcdClusterUnavailable" (.Values.alerts.disabled | default list) }}{{ $unlessDown = "" }}{{ end }}
 - name: etcd-operator.clusters
   rules:
     # Only the leading operator Pod has these metrics, whether or not there are clusters. Each shard reports 0 for the others.
@@ -51,8 +67,7 @@
         warning: Do not delete the CRDs to reinstall the operator. That deletes the clusters.
     - alert: EtcdClusterUnavailable
       expr: |-
-        max by (namespace, etcd_cluster) (etcd_operator_cluster_available) == 0
-          and max by (namespace, etcd_cluster) (etcd_operator_cluster_members{state="wanted"}) > 0
+        {{ $down }}
       for: {{ .Values.alerts.availableWithinMinutes }}m
       labels: {severity: critical}
       annotations:
@@ -126,14 +141,12 @@
           [replace the member](../operations/healing.md#replace-a-member). The operator never replaces a member for being slow.
     # Leaves out the checks that other alerts cover. The operator exports no risks of a paused cluster.
     # A joining cluster has no metric of members until it serves clients, which can take days.
-    {{- $covered := .Values.podMonitor.members | empty | ternary "CertificateEnds" "CertificateEnds|LeaderChanges" }}
+    {{- $covered := .Values.podMonitor.members | empty | ternary "BackupOld|CertificateEnds" "BackupOld|CertificateEnds|LeaderChanges" }}
     - alert: EtcdClusterAtRisk
       expr: |-
         max by (namespace, etcd_cluster, check) (etcd_operator_cluster_risk{check!~"{{ $covered }}"}) == 1
           and ignoring (check) max by (namespace, etcd_cluster) (etcd_operator_cluster_members)
           unless max by (namespace, etcd_cluster, check) (label_replace(etcd_operator_member_slow, "check", "$1", "cause", "(.+)"))
-          unless max by (namespace, etcd_cluster, check)
-            (label_replace(etcd_operator_snapshot_schedule_success_due_timestamp_seconds, "check", "BackupOld", "schedule", ".+"))
       for: 1h
       labels: {severity: warning}
       annotations:
@@ -282,6 +295,21 @@
           [replace it](../operations/healing.md#replace-a-member) instead.
 - name: etcd-operator.snapshots
   rules:
+    - alert: EtcdBackupOld
+      expr: |-
+        max by (namespace, etcd_cluster) (etcd_operator_cluster_rpo_seconds)
+          > max by (namespace, etcd_cluster) (etcd_operator_cluster_rpo_promised_seconds)
+          {{ $unlessDown }}
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        summary: "A restore of {{ $cluster }} would lose the writes of {{ $duration }}"
+        description: "That is more than its schedule has promised. The schedule is suspended, deleted or failing."
+      runbook:
+        when: The [RPO](../operations/backup.md#rpo-and-rto) of a cluster exceeds what its schedules have promised.
+        impact: A restore would lose more writes than you expect.
+        confirm: kubectl etcd doctor CLUSTER -n NAMESPACE
+        fix: Resume, repair or recreate the schedule, as the finding `BackupOld` says.
     - alert: EtcdSnapshotsFailing
       expr: |-
         max by (namespace, schedule, etcd_cluster) (etcd_operator_snapshot_schedule_consecutive_failures
@@ -303,6 +331,7 @@
       expr: |-
         time() - max by (namespace, schedule, etcd_cluster) (etcd_operator_snapshot_schedule_success_due_timestamp_seconds)
           > {{ mul .Values.alerts.snapshotWithinHours 3600 }}
+          {{ $unlessDown }}
       for: 5m
       labels: {severity: critical}
       annotations:
@@ -361,6 +390,7 @@
       expr: |-
         max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_lag_seconds)
           > 60 + max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_period_seconds)
+          {{ $unlessDown }}
       for: 5m
       labels: {severity: critical}
       annotations:
@@ -377,7 +407,9 @@
           Do not delete an archiver Pod while the store is down: it holds segments that are not uploaded yet. Do not compact, which
           can leave a gap.
     - alert: EtcdArchiveGap
-      expr: max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_snapshot_needed) == 1
+      expr: |-
+        max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_snapshot_needed) == 1
+          {{ $unlessDown }}
       for: 10m
       labels: {severity: critical}
       annotations:
@@ -426,14 +458,16 @@
 - name: etcd
   rules:
     - alert: EtcdNoLeader
-      expr: max by (namespace, etcd_cluster) (etcd_server_has_leader{etcd_cluster!=""}) == 0
+      expr: |-
+        max by (namespace, etcd_cluster) (etcd_server_has_leader{etcd_cluster!=""}) == 0
+          {{ $unlessDown }}
       for: 1m
       labels: {severity: critical}
       annotations:
         summary: "No member of {{ $cluster }} has had a leader for a minute, so it accepts no writes"
         description: "A majority of the members has to reach each other. kubectl etcd status shows which members run."
       runbook:
-        when: No member has a leader.
+        when: No member has a leader, and the operator does not report the outage, for example because it is down too.
         impact: Writes and linearizable reads fail.
         confirm: kubectl etcd status CLUSTER -n NAMESPACE
         fix: |-

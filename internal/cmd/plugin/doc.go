@@ -1,6 +1,6 @@
 // Package plugin builds the command tree of kubectl-etcd. Each command group has a package:
 //
-//   - status: status, explain
+//   - status: status, explain, history
 //   - diagnose: doctor, support-bundle
 //   - upgrade: upgrade, restart
 //   - backup: snapshot, schedule

@@ -18,12 +18,12 @@ import (
 // A command that is in no list has to take --dry-run and --timeout.
 func TestEveryCommandFollowsTheRulesForFlags(t *testing.T) {
 	changeNothing := []string{
-		"alarm list", "archive", "doctor", "explain", "members", "snapshot describe", "snapshot list", "snapshot save", "status",
-		"support-bundle", "top", "usage", "verify",
+		"alarm list", "archive", "doctor", "explain", "history", "members", "snapshot describe", "snapshot list", "snapshot save",
+		"status", "support-bundle", "top", "usage", "verify",
 	}
 	runEtcdctl := []string{"exec", "shell"}
 	endByThemselves := []string{
-		"alarm disarm", "alarm list", "archive", "compact", "doctor", "explain", "members", "move-leader", "schedule set",
+		"alarm disarm", "alarm list", "archive", "compact", "doctor", "explain", "history", "members", "move-leader", "schedule set",
 		"snapshot describe", "snapshot list", "status", "support-bundle", "top", "usage",
 	}
 	var check func(*cobra.Command)

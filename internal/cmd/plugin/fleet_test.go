@@ -48,7 +48,7 @@ func TestThousandClustersTakeFewRequestsAndTheWorstComeFirst(t *testing.T) {
 	for command, want := range map[string]struct {
 		requests int
 		order    string
-	}{"status": {3, "down forgotten degraded demo"}, "doctor": {9, "down degraded forgotten crowded"}} {
+	}{"status": {4, "down forgotten degraded crowded"}, "doctor": {9, "down degraded forgotten crowded"}} {
 		env, requests := fleetOf(999), 0
 		env.readError = func() error { requests++; return nil }
 		schedule := &v1alpha2.EtcdSnapshotSchedule{Namespace: "tenant-0007", Name: "nightly"}
@@ -81,7 +81,7 @@ func TestDoctorChecksClustersAtTheSameTime(t *testing.T) {
 		}
 		return nil
 	}
-	contains(t, env.transcript(t, "doctor -A"), "down (", "degraded (")
+	contains(t, env.transcript(t, "doctor -A"), "/down: ", "/degraded: ")
 }
 
 func TestDoctorLeavesOutAClusterThatVanishes(t *testing.T) {
@@ -95,7 +95,7 @@ func TestDoctorLeavesOutAClusterThatVanishes(t *testing.T) {
 		requests++
 		return gone
 	}
-	if out, _ := env.run(t, "doctor", "-A"); requests == 0 || strings.Contains(out, "down (") || !strings.Contains(out, "demo (default)") {
+	if out, _ := env.run(t, "doctor", "-A"); requests == 0 || strings.Contains(out, "/down: ") || !strings.Contains(out, "demo (default)") {
 		t.Errorf("got %s", out)
 	}
 }
@@ -111,5 +111,50 @@ func TestListPutsAClusterWithoutItsShardBeforeHealthyOnesAndStandbys(t *testing.
 	out, _ := env.run(t, "status", "-A")
 	if !regexp.MustCompile(`(?s)orphan.*not running.*demo +Healthy.*copy +Standby`).MatchString(out) {
 		t.Error(out)
+	}
+}
+
+// fleetWithBackups has a cluster with a fresh backup, one whose backup has stopped, and one without any. The first two are for production.
+func fleetWithBackups() testEnv {
+	env := fleetOf(0)
+	for name, age := range map[string]time.Duration{"fresh": time.Minute, "stopped": 5 * time.Hour} {
+		c := env.state.Cluster.DeepCopy()
+		c.Name, c.Labels, c.ManagedFields = name, map[string]string{"tier": "prod"}, nil
+		c.Status.Backup = &v1alpha2.BackupStatus{RestorableUntil: &metav1.Time{Time: now.Add(-age)}, PromisedSeconds: 4500}
+		c.Status.History = []v1alpha2.HistoryEntry{{
+			Kind: v1alpha2.HistoryOutage, StartedAt: metav1.NewTime(now.Add(-age - 90*time.Second)), EndedAt: &metav1.Time{Time: now.Add(-age)},
+			Message: "the quorum is lost", Members: map[string]string{name + "-a": "DataLost"}, Result: "the cluster serves again",
+		}}
+		snapshot := &v1alpha2.EtcdSnapshot{Namespace: c.Namespace, Name: name}
+		snapshot.Spec.ClusterRef.Name = name
+		snapshot.Status = v1alpha2.EtcdSnapshotStatus{
+			Phase: v1alpha2.SnapshotComplete, CompletedAt: c.Status.Backup.RestorableUntil,
+			Artifact:   &v1alpha2.SnapshotArtifact{ClusterID: c.Status.ClusterID, EncryptedFor: "age1"},
+			Conditions: []metav1.Condition{{Type: v1alpha2.ConditionVerified, Status: metav1.ConditionTrue}},
+		}
+		env.objects = append(env.objects, c, snapshot)
+	}
+	return env
+}
+
+func TestTheFleetShowsItsBackupsAndItsHistory(t *testing.T) {
+	for line, want := range map[string]string{
+		"status -A":                   `stopped +Healthy +\S+ +5h! .*\n.*demo +Healthy +\S+ +none .*\n.*fresh +Healthy +\S+ +60s `,
+		"status -l tier=prod":         `MESSAGE\nstopped.*\nfresh.*\n$`,
+		"status -l tier=none":         "No EtcdCluster matches tier=none",
+		"status demo -l tier=prod":    "remove it, or the name",
+		"status -l tier=(":            "invalid argument",
+		"status -l tier -o json":      `(?s)"rpoSeconds": 18000,.*"exceeded": true,\s+"restorableSince".*"verifiedAt".*"encryption": "ClientSide"`,
+		"doctor -A -l tier=prod":      `BackupOld in 1 cluster\n +default/stopped: .*5h.*\n.*\n(?s:.*)PlainPeers in 2 clusters`,
+		"snapshot list -l tier=prod":  `fresh(?s:.*)stopped`,
+		"snapshot list -l tier!=prod": "No cluster that matches",
+		"history stopped":             `90s +Outage +the quorum is lost \(stopped-a DataLost\); the cluster serves again\n$`,
+		"history -A":                  `default/stopped.*\n.*default/fresh`,
+		"history demo":                "No outage",
+	} {
+		env := fleetWithBackups()
+		if out := env.transcript(t, line); !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("%s does not match %s:\n%s", line, want, out)
+		}
 	}
 }

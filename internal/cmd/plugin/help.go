@@ -12,7 +12,7 @@ var commandGroups = []struct {
 	title    string
 	commands []string
 }{
-	{"Inspect and troubleshoot", []string{"doctor", "explain", "members", "status", "support-bundle", "top", "usage", "verify"}},
+	{"Inspect and troubleshoot", []string{"doctor", "explain", "history", "members", "status", "support-bundle", "top", "usage", "verify"}},
 	{"Connect", []string{"certificate", "exec", "shell"}},
 	{"Upgrade and maintain", []string{"alarm", "compact", "defrag", "move-leader", "restart", "revoke-leases", "upgrade"}},
 	{"Back up", []string{"archive", "schedule", "snapshot"}},

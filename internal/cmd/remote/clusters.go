@@ -15,9 +15,9 @@ import (
 )
 
 // ListClusters lists the EtcdClusters of a namespace, or of all namespaces if it is empty.
-func ListClusters(ctx context.Context, from client.Reader, namespace string) ([]v1alpha2.EtcdCluster, error) {
+func ListClusters(ctx context.Context, from client.Reader, namespace string, only ...client.ListOption) ([]v1alpha2.EtcdCluster, error) {
 	var list v1alpha2.EtcdClusterList
-	err := from.List(ctx, &list, client.InNamespace(namespace))
+	err := from.List(ctx, &list, append(only, client.InNamespace(namespace))...)
 	switch {
 	case apierrors.IsNotFound(err) || meta.IsNoMatchError(err):
 		return nil, errors.New("the EtcdCluster CRD is not installed: install the operator with " +

@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/doctor"
@@ -92,6 +93,28 @@ func TestPasswordsFollowTheirSecrets(t *testing.T) {
 	w.expectLogin("app", "apps-secret", etcd.ErrAuthFailed)
 	w.expectLogin("app", "apps-second", nil)
 	w.mustHaveAccess()
+}
+
+func TestAPasswordIsGeneratedOnceAndOnlyOnRequest(t *testing.T) {
+	w := settledWorld(t)
+	change := func(edit func(*corev1.Secret)) string {
+		secret, err := w.readSecret(t.Context(), demo.Namespace, "app")
+		kubetest.Must(t, err)
+		edit(secret)
+		kubetest.Must(t, w.store.Update(t.Context(), secret))
+		w.settle()
+		kubetest.Must(t, w.store.Get(t.Context(), client.ObjectKeyFromObject(secret), secret))
+		return string(secret.Data["password"])
+	}
+	if got := change(func(s *corev1.Secret) { s.Data = nil }); got != "" {
+		t.Fatal("a Secret that did not ask got a password")
+	}
+	generated := change(func(s *corev1.Secret) { s.Annotations = map[string]string{v1alpha2.AnnotationGeneratePassword: "true"} })
+	w.expectReady(v1alpha2.ReasonAsDesired)
+	w.expectLogin("app", generated, nil)
+	if later := change(func(s *corev1.Secret) { s.Labels = map[string]string{"a": "b"} }); len(generated) < 20 || later != generated {
+		t.Errorf("the password %q became %q", generated, later)
+	}
 }
 
 // "echo password | base64" adds a line break, and editors on Windows add a byte order mark.

@@ -132,6 +132,9 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, key, 
 		return "", err
 	}
 	key = resource.PasswordKey(key)
+	if err := r.generatePassword(ctx, secret, key); err != nil {
+		return "", err
+	}
 	if key != corev1.BasicAuthPasswordKey {
 		username = "" // the Secret's key "username" describes only its key "password"
 	}

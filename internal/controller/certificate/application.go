@@ -1,6 +1,7 @@
 package certificate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -21,45 +22,81 @@ import (
 // application is a client that requests its certificate with a Secret. The Secret names the cluster in a label and belongs to the user: the
 // operator only writes the certificate into it and never deletes it.
 type application struct {
-	secret   *corev1.Secret
-	name     string // the common name for the certificate: from an annotation, which may be empty, otherwise the name of the Secret
-	writeErr error  // why the Secret could not be written in this reconcile
+	secret      *corev1.Secret
+	name        string // the common name for the certificate: from an annotation, which may be empty, otherwise the name of the Secret
+	isElsewhere bool   // it is in another namespace than the cluster
+	writeErr    error  // why the Secret could not be written in this reconcile
 }
 
 // maxCommonNameLength is the limit of X.509.
 const maxCommonNameLength = 64
 
-// readApplications reads the Secrets that request a certificate of the cluster. Secrets of the operator are ignored, even with that label.
-func (s *clusterState) readApplications(ctx context.Context, names, apiReader client.Reader) error {
-	list := &metav1.PartialObjectMetadataList{}
-	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("SecretList"))
-	labels := client.MatchingLabels{v1alpha2.LabelClientCertificateOf: s.cluster.Name}
-	if err := names.List(ctx, list, client.InNamespace(s.cluster.Namespace), labels); err != nil {
-		return fmt.Errorf("list Secrets of applications: %w", err)
+// readApplications reads the Secrets that request a certificate of the cluster, and to which it consents. All applications come from here.
+// names lists those of the cluster's namespace, and cachedNames those of others: the operator may not be allowed to list all namespaces.
+func (s *clusterState) readApplications(ctx context.Context, names, cachedNames, apiReader client.Reader) error {
+	key := client.ObjectKeyFromObject(s.cluster)
+	own, err := listRequests(ctx, names, key, client.InNamespace(key.Namespace),
+		client.MatchingLabels{v1alpha2.LabelClientCertificateOf: key.Name})
+	if err != nil {
+		return err
 	}
-	slices.SortFunc(list.Items, func(a, b metav1.PartialObjectMetadata) int { return strings.Compare(a.Name, b.Name) })
-	for i := range list.Items {
-		secret := &corev1.Secret{}
-		err := apiReader.Get(ctx, client.ObjectKeyFromObject(&list.Items[i]), secret)
-		if client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("get Secret %s: %w", list.Items[i].Name, err)
-		}
-		requests := secret.Labels[v1alpha2.LabelClientCertificateOf] == s.cluster.Name && secret.Labels[v1alpha2.LabelClusterUID] == ""
-		if err != nil || !requests || secret.DeletionTimestamp != nil {
+	others, err := listRequestsFromElsewhere(ctx, cachedNames, key)
+	if err != nil {
+		return err
+	}
+	for _, listed := range slices.Concat(own, others) {
+		if resource.ApplicationRefusal(s.cluster, &listed) != "" {
 			continue
 		}
-		a := &application{secret: secret, name: secret.Name}
-		if name, annotated := secret.Annotations[v1alpha2.AnnotationCommonName]; annotated {
-			a.name = name
+		secret, err := readRequest(ctx, apiReader, client.ObjectKeyFromObject(&listed), key)
+		if err != nil {
+			return err
 		}
-		s.applications = append(s.applications, a)
+		if secret != nil && resource.ApplicationRefusal(s.cluster, secret) == "" {
+			a := &application{secret: secret, name: resource.RequestedName(secret), isElsewhere: secret.Namespace != key.Namespace}
+			s.applications = append(s.applications, a)
+		}
 	}
 	return nil
 }
 
+// listRequests returns the Secrets that match the options and name the cluster, sorted.
+func listRequests(
+	ctx context.Context, names client.Reader, cluster client.ObjectKey, options ...client.ListOption,
+) ([]metav1.PartialObjectMetadata, error) {
+	list := &metav1.PartialObjectMetadataList{}
+	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("SecretList"))
+	if err := names.List(ctx, list, options...); err != nil {
+		return nil, fmt.Errorf("list Secrets of applications: %w", err)
+	}
+	slices.SortFunc(list.Items, func(a, b metav1.PartialObjectMetadata) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+	})
+	return slices.DeleteFunc(list.Items, func(o metav1.PartialObjectMetadata) bool { return resource.RequestedCluster(&o) != cluster }), nil
+}
+
+// readRequest returns nil unless the Secret still names the cluster. Secrets of the operator are ignored, even with that label.
+func readRequest(ctx context.Context, apiReader client.Reader, key, cluster client.ObjectKey) (*corev1.Secret, error) {
+	secret := &corev1.Secret{}
+	err := apiReader.Get(ctx, key, secret)
+	if client.IgnoreNotFound(err) != nil {
+		return nil, fmt.Errorf("get Secret %s: %w", key, err)
+	}
+	requests := resource.RequestedCluster(secret) == cluster && secret.Labels[v1alpha2.LabelClusterUID] == ""
+	if err != nil || !requests || secret.DeletionTimestamp != nil {
+		return nil, nil
+	}
+	return secret, nil
+}
+
 // key identifies the application in plane.certificates, which also has the names of members as keys. The prefix is needed because the
 // Secret may have the same name as a member.
-func (a *application) key() string { return "Secret " + a.secret.Name }
+func (a *application) key() string {
+	if a.isElsewhere {
+		return "Secret " + a.secret.Namespace + "/" + a.secret.Name
+	}
+	return "Secret " + a.secret.Name
+}
 
 // holdsForeignData reports whether the Secret contains a certificate, key or CA that the operator has not written.
 func (a *application) holdsForeignData() bool {

@@ -51,8 +51,8 @@ func (p *plane) expiries() []expiry {
 		operator.keepEarliest(stored.material.Leaf(), p.usableUntil(stored), "the client certificate of the operator")
 	}
 	for _, a := range p.clientApplications() {
-		if stored := p.certificates[a.key()]; stored.usable {
-			application.keepEarliest(stored.material.Leaf(), p.usableUntil(stored), "the client certificate in Secret "+a.secret.Name)
+		if stored := p.certificates[a.key()]; stored.usable && (!a.isElsewhere || p.isRenewalOverdue(stored)) {
+			application.keepEarliest(stored.material.Leaf(), p.usableUntil(stored), "the client certificate in "+a.key())
 		}
 	}
 	return []expiry{leaf, ca, operator, application}

@@ -94,7 +94,7 @@ func (p *plane) readApplications() {
 	for _, a := range p.clientApplications() {
 		p.certificates[a.key()] = readCertificateSecret(a.secret)
 		if a.isImmutable() && p.certificates[a.key()].usable {
-			p.warnings = append(p.warnings, fmt.Sprintf("Secret %s is immutable, so it gets neither new CAs nor new certificates", a.secret.Name))
+			p.warnings = append(p.warnings, fmt.Sprintf("%s is immutable, so it gets neither new CAs nor new certificates", a.key()))
 		}
 	}
 }

@@ -80,6 +80,7 @@ type Reconciler struct {
 
 // Reconcile reads the state, decides, takes at most one step, and publishes the result.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	r.refuseUnlisted(ctx, req.NamespacedName)
 	s, err := r.readState(ctx, r.Client, r.Names, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
 		r.warnings.forget(req.NamespacedName)

@@ -2,6 +2,7 @@ package certificate
 
 import (
 	"context"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
@@ -41,8 +43,33 @@ func SecretMetadata() *metav1.PartialObjectMetadata {
 
 // clustersReferencing returns the clusters whose spec names a Secret, and the cluster from which the Secret requests a certificate.
 func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.PartialObjectMetadata) (requests []reconcile.Request) {
-	if name := secret.Labels[v1alpha2.LabelClientCertificateOf]; name != "" {
-		requests = append(requests, reconcile.Request{Namespace: secret.Namespace, Name: name})
+	if cluster := resource.RequestedCluster(secret); cluster.Name != "" {
+		requests = append(requests, reconcile.Request{NamespacedName: cluster})
 	}
 	return append(requests, watch.ByReference(ctx, r.Client, secret, "certificates", referencedSecrets)...)
+}
+
+// TrimMetadata returns what a cache has to keep of the metadata of a Secret: its name, and a request for a certificate.
+func TrimMetadata(o *metav1.PartialObjectMetadata) *metav1.PartialObjectMetadata {
+	const maxValue = 256 // above all valid values
+	keep := func(from map[string]string, keys ...string) map[string]string {
+		kept := map[string]string{}
+		for _, key := range keys {
+			if value, exists := from[key]; exists {
+				kept[key] = strings.Clone(value[:min(len(value), maxValue)])
+			}
+		}
+		return kept
+	}
+	trimmed := SecretMetadata()
+	trimmed.ObjectMeta = metav1.ObjectMeta{Namespace: o.Namespace, Name: o.Name, UID: o.UID, ResourceVersion: o.ResourceVersion}
+	cluster := resource.RequestedCluster(o)
+	if cluster.Name != "" {
+		trimmed.Labels = keep(o.Labels, v1alpha2.LabelClientCertificateOf, v1alpha2.LabelClusterNamespace)
+	}
+	if cluster.Name != "" && cluster.Namespace != o.Namespace {
+		trimmed.Annotations = keep(o.Annotations,
+			v1alpha2.AnnotationCommonName, v1alpha2.AnnotationCertificate, v1alpha2.AnnotationCertificateRefused)
+	}
+	return trimmed
 }

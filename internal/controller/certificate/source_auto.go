@@ -193,6 +193,9 @@ func (s *certificateSource) addOffers(p *plane, by pki.CA, durations v1alpha2.Au
 	}})
 	s.clientOffers = append(s.clientOffers, offer{leaf, description, func(to string, random io.Reader) (pki.Material, error) {
 		r := pki.LeafRequest{CommonName: p.commonName(to), Usages: pki.ClientUsages(), Life: life, Now: p.now, Random: random}
+		if a := p.findApplication(to); a != nil && a.isElsewhere {
+			r.Life = min(life, maxLifeElsewhere)
+		}
 		if r.CommonName == "" {
 			r.Unit = "etcd clients"
 		}

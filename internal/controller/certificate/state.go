@@ -61,8 +61,8 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 		return s, nil
 	}
 	return s, errors.Join(s.readOwnObjects(ctx, from), s.readMembers(ctx, from), s.readSpecSecrets(ctx, r.APIReader),
-		s.readCertificates(ctx, r.APIReader), s.readApplications(ctx, names, r.APIReader), s.readBalancer(ctx, from), s.readOrphans(ctx, from),
-		s.readRetainedVolumes(ctx, from))
+		s.readCertificates(ctx, r.APIReader), s.readApplications(ctx, names, r.Names, r.APIReader), s.readBalancer(ctx, from),
+		s.readOrphans(ctx, from), s.readRetainedVolumes(ctx, from))
 }
 
 // isIdle reports whether there is nothing to do: the cluster is being deleted, or neither has nor should have TLS.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/history"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -20,12 +21,13 @@ import (
 const maxMessageBytes = 960
 
 // eventNote returns the message of a decision, followed by its rule. docs/reference/rules.md lists the rules.
-func eventNote(d plan.Decision) string {
-	message := d.Message
+func eventNote(d plan.Decision) string { return fitEvent(d.Message) + " [rule: " + d.Rule + "]" }
+
+func fitEvent(message string) string {
 	if len(message) > maxMessageBytes {
-		message = strings.ToValidUTF8(message[:maxMessageBytes], "") + "…"
+		return strings.ToValidUTF8(message[:maxMessageBytes], "") + "…"
 	}
-	return message + " [rule: " + d.Rule + "]"
+	return message
 }
 
 func logStep(ctx context.Context, d plan.Decision, stepErr error) {
@@ -103,5 +105,24 @@ func (r *Reconciler) recordTransition(ctx context.Context, before, after *v1alph
 	case d.Status == progress.Stalled || d.NeedsAttention():
 		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, d.Reason, "Observe", "%s", eventNote(d))
 		log.FromContext(ctx).Info("cluster needs attention", "rule", d.Rule, "reason", d.Reason, "detail", d.Message)
+	}
+}
+
+// historyReasons has the reason of the Events for each kind of entry.
+var historyReasons = map[v1alpha2.HistoryKind]string{
+	v1alpha2.HistoryOutage: reasons.Outage, v1alpha2.HistoryQuorumGone: reasons.QuorumGone, v1alpha2.HistoryReplacement: reasons.Replacement,
+	v1alpha2.HistoryRollout: reasons.Rollout, v1alpha2.HistoryRestore: reasons.Restore, v1alpha2.HistoryKeyRestore: reasons.KeyRestore,
+}
+
+// recordHistory records an Event and a log line for each entry of the history that is new or has changed.
+func (r *Reconciler) recordHistory(ctx context.Context, before, after *v1alpha2.EtcdCluster) {
+	for _, e := range history.Changed(before.Status.History, after.Status.History) {
+		eventType := corev1.EventTypeNormal
+		if e.Kind == v1alpha2.HistoryQuorumGone || (e.Kind == v1alpha2.HistoryOutage && e.EndedAt == nil) {
+			eventType = corev1.EventTypeWarning
+		}
+		text := history.Describe(e)
+		r.Recorder.Eventf(after, nil, eventType, historyReasons[e.Kind], "Record", "%s", fitEvent(text))
+		log.FromContext(ctx).Info("recorded in the history", "kind", e.Kind, "since", e.StartedAt, "ended", e.EndedAt != nil, "detail", text)
 	}
 }

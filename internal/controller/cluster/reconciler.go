@@ -16,6 +16,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -38,6 +39,8 @@ type Metrics interface {
 	SetRollout(key types.NamespacedName, updated int, failed bool)
 	// SetRisk sets whether a check of "kubectl etcd doctor" warns about a cluster.
 	SetRisk(key types.NamespacedName, check string, warns bool)
+	// SetRPO sets the age of the newest point to which a cluster can be restored.
+	SetRPO(key types.NamespacedName, rpo inventory.RPO)
 	// Forget removes the gauges of a deleted cluster.
 	Forget(key types.NamespacedName)
 }
@@ -199,6 +202,7 @@ func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed plan.Cluste
 		return
 	}
 	r.Metrics.SetCluster(client.ObjectKeyFromObject(c), observed)
+	r.Metrics.SetRPO(client.ObjectKeyFromObject(c), inventory.RPOOf(c, r.Now()))
 	failed := resource.FailedRollout(c) != nil || resource.HasFailedPatch(c)
 	r.Metrics.SetRollout(client.ObjectKeyFromObject(c), int(c.Status.UpdatedMembers), failed)
 }

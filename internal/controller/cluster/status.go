@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/history"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -40,12 +41,14 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 	r.syncTimes.record(s)
 	r.setWriteRefused(s.Cluster)
 	r.setRisks(ctx, s, observed)
+	s.Cluster.Status.History = history.Next(&before.Status, s.Cluster, r.Now())
 	if equality.Semantic.DeepEqual(before.Status, s.Cluster.Status) {
 		return nil
 	}
 	if err := client.IgnoreNotFound(kube.PatchStatus(ctx, r.Client, before, s.Cluster)); err != nil {
 		return err
 	}
+	r.recordHistory(ctx, before, s.Cluster)
 	r.recordConditionEvents(before, s.Cluster)
 	r.recordRemediationEvents(before, observed)
 	if !d.Advances() {

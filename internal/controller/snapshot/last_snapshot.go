@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 )
 
-// LastSnapshotReconciler maintains status.lastSnapshot and status.protectedObjects of the clusters, and the marks and metrics of their
-// snapshots.
+// LastSnapshotReconciler maintains status.lastSnapshot, status.backup and status.protectedObjects of the clusters, and the marks and
+// metrics of their snapshots.
 type LastSnapshotReconciler struct {
 	Client client.Client
 	// APIReader reads from the API server, and not from the cache.
@@ -49,11 +49,17 @@ func (r *LastSnapshotReconciler) Reconcile(ctx context.Context, req reconcile.Re
 	unrecorded := r.markSnapshots(ctx, cluster, marks, all.Items)
 	last, verified := newestSnapshots(cluster, all.Items)
 	r.updateMetrics(cluster, last, verified)
-	protected, err := r.readProtectedObjects(ctx, cluster, all.Items)
-	if err != nil {
-		return reconcile.Result{}, err
+	var schedules v1alpha2.EtcdSnapshotScheduleList
+	if err := r.Client.List(ctx, &schedules, client.InNamespace(req.Namespace), kube.OfCluster(req.Name)); err != nil {
+		return reconcile.Result{}, fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
 	}
-	return reconcile.Result{}, errors.Join(unrecorded, client.IgnoreNotFound(r.updateCluster(ctx, cluster, lastSnapshot(last), protected)))
+	own := slices.DeleteFunc(schedules.Items, func(s v1alpha2.EtcdSnapshotSchedule) bool { return s.Spec.ClusterRef.Name != req.Name })
+	err = r.updateCluster(ctx, cluster, func(c *v1alpha2.EtcdCluster) {
+		c.Status.LastSnapshot = lastSnapshot(last)
+		c.Status.Backup = inventory.BackupOf(c, all.Items, own)
+		c.Status.ProtectedObjects = protectedObjects(cluster, all.Items, own)
+	})
+	return reconcile.Result{}, errors.Join(unrecorded, client.IgnoreNotFound(err))
 }
 
 func (r *LastSnapshotReconciler) readMarks(
@@ -86,7 +92,7 @@ func (r *LastSnapshotReconciler) markSnapshots(
 func newestSnapshots(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot) (last, verified *v1alpha2.EtcdSnapshot) {
 	for i := range all {
 		s := &all[i]
-		if !countsForCluster(c, s) {
+		if !inventory.IsBackupOf(c, s) {
 			continue
 		}
 		if isNewer(s, last) {
@@ -97,13 +103,6 @@ func newestSnapshots(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdSnapshot) (last
 		}
 	}
 	return last, verified
-}
-
-// countsForCluster reports whether a snapshot is complete, sound, available, not being deleted, and not of a previous cluster with
-// this name.
-func countsForCluster(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
-	return s.Spec.ClusterRef.Name == c.Name && s.Status.Phase == v1alpha2.SnapshotComplete && s.DeletionTimestamp.IsZero() &&
-		resource.IsAncestor(c, s) && inventory.RecordedMark(s).IsSound() && inventory.Unavailable(s).Reason == ""
 }
 
 // isNewer compares revisions, which do not depend on clocks. For equal revisions, the time of completion decides, and then the name.
@@ -152,15 +151,12 @@ func (r *LastSnapshotReconciler) updateMetrics(c *v1alpha2.EtcdCluster, last, ve
 	r.Metrics.SetLastVerified(key, at)
 }
 
-// updateCluster writes only two fields of the status. Other controllers write the rest, so it reads the object again after a conflict.
-func (r *LastSnapshotReconciler) updateCluster(
-	ctx context.Context, seen *v1alpha2.EtcdCluster, last *v1alpha2.LastSnapshot, protected []string,
-) error {
-	if equality.Semantic.DeepEqual(seen.Status.LastSnapshot, last) && slices.Equal(seen.Status.ProtectedObjects, protected) {
+// updateCluster writes only some fields of the status. Other controllers write the rest, so it reads the object again after a conflict.
+func (r *LastSnapshotReconciler) updateCluster(ctx context.Context, seen *v1alpha2.EtcdCluster, change func(*v1alpha2.EtcdCluster)) error {
+	changed := *seen // the change replaces fields, and edits nothing that they point to
+	change(&changed)
+	if equality.Semantic.DeepEqual(&seen.Status, &changed.Status) {
 		return nil
 	}
-	return kube.ChangeStatus(ctx, r.Client, r.APIReader, seen, func(c *v1alpha2.EtcdCluster) {
-		c.Status.LastSnapshot = last
-		c.Status.ProtectedObjects = protected
-	})
+	return kube.ChangeStatus(ctx, r.Client, r.APIReader, seen, change)
 }

@@ -6,11 +6,9 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -32,8 +30,7 @@ func (r *LastSnapshotReconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Bu
 		Named("last-snapshot").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(clusterRequest)).
-		Watches(&v1alpha2.EtcdSnapshotSchedule{}, handler.EnqueueRequestsFromMapFunc(clusterRequest),
-			builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		Watches(&v1alpha2.EtcdSnapshotSchedule{}, handler.EnqueueRequestsFromMapFunc(clusterRequest)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 }
 

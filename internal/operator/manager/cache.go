@@ -103,16 +103,7 @@ func addSecretNameCache(mgr ctrl.Manager, namespaces []string) (cache.Cache, err
 			if !ok {
 				return in, nil
 			}
-			trimmed := certificate.SecretMetadata()
-			trimmed.Namespace = o.Namespace
-			trimmed.Name = o.Name
-			trimmed.UID = o.UID
-			trimmed.ResourceVersion = o.ResourceVersion
-			// With this label, a Secret requests a client certificate for a cluster.
-			if cluster, found := o.Labels[v1alpha2.LabelClientCertificateOf]; found {
-				trimmed.Labels = map[string]string{v1alpha2.LabelClientCertificateOf: cluster}
-			}
-			return trimmed, nil
+			return certificate.TrimMetadata(o), nil
 		},
 	})
 	if err != nil {

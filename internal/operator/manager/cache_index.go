@@ -24,7 +24,7 @@ import (
 // indexedLabels are the labels by which controllers find the few objects of one owner.
 var indexedLabels = []string{
 	v1alpha2.LabelCluster, v1alpha2.LabelClusterUID, v1alpha2.LabelSchedule, v1alpha2.LabelSnapshot, v1alpha2.LabelDefragPolicy,
-	v1alpha2.LabelClientCertificateOf,
+	v1alpha2.LabelClientCertificateOf, v1alpha2.LabelClusterNamespace,
 }
 
 // indexedCache serves a List from an index if it selects by one of indexedLabels or has a kube.Lookup. Indexes are built on first use.

@@ -233,7 +233,7 @@ func adviseAccess(a State) string {
 	if a.Forming {
 		return "; if the password is lost, make spec.tls.client require client certificates, so that the operator can authenticate with one"
 	}
-	return "; if the password is lost, kubectl etcd restore --in-place --from present sets it again"
+	return "; if the password is lost, kubectl etcd restore CLUSTER --in-place --from present sets it again"
 }
 
 // disableAuth disables authentication only if the operator keeps it on. If others enabled it, it stays on.

@@ -43,6 +43,9 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Ready
       type: string
+    - jsonPath: .status.conditions[?(@.type=="Archiving")].reason
+      name: Archiving
+      type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].message
       name: Message
       priority: 1

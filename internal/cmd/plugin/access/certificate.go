@@ -172,7 +172,7 @@ func (a *certificateOptions) createSecret(ctx context.Context) error {
 		return err
 	}
 	name, annotated := existing.Annotations[v1alpha2.AnnotationCommonName]
-	if existing.Labels[v1alpha2.LabelClientCertificateOf] != a.cluster.Name || !annotated || name != a.name {
+	if resource.RequestedCluster(existing) != client.ObjectKeyFromObject(a.cluster) || !annotated || name != a.name {
 		return fmt.Errorf("the Secret %s already exists, and does not request a certificate of %s %s: set another name with --secret",
 			a.key.Name, a.cluster.Name, describeName(a.name))
 	}

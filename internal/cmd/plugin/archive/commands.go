@@ -102,7 +102,7 @@ See "archive --help" for time formats and object store access.`,
 		Example: `  kubectl etcd restore-keys demo --prefix /app/ --until "10m ago"
   kubectl etcd restore-keys demo --prefix /app/ --until-revision 48210 --only-missing --apply
   kubectl etcd restore-keys demo --prefix '/registry/*/team/' --prefix /registry/namespaces/team --until "10m ago"`,
-		Annotations: cli.RequiresPermissions("those of `archive` and `copy-keys`"),
+		Annotations: cli.RequiresPermissions("those of `archive` and `copy-keys`; to appear in the history, `patch` on `etcdclusters`"),
 		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.apply = r.apply && !s.DryRun

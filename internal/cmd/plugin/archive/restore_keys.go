@@ -9,11 +9,18 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/history"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -93,7 +100,7 @@ func (r *keyRestore) previewAndWrite(ctx context.Context, a archive.Archive, mem
 	if _, err := fmt.Fprint(r.Out, r.previewText(r.Page(false), d, r.canUndo(ctx, a, d))); err != nil || !r.apply {
 		return err
 	}
-	return r.write(ctx, editor, d)
+	return r.write(ctx, cluster, editor, d)
 }
 
 func (r *keyRestore) parseFlags(cluster string) (t archive.Target, err error) {
@@ -162,9 +169,12 @@ func (r *keyRestore) canUndo(ctx context.Context, a archive.Archive, d *differen
 	return err == nil && !slices.ContainsFunc(d.pending(), func(e etcd.Edit) bool { return e.ModRevision > end.Revision })
 }
 
-func (r *keyRestore) write(ctx context.Context, editor etcd.KeyEditor, d *difference) error {
+func (r *keyRestore) write(ctx context.Context, cluster *v1alpha2.EtcdCluster, editor etcd.KeyEditor, d *difference) error {
 	edits := d.pending()
 	w, err := r.writeEdits(ctx, editor, d)
+	if w.written > 0 {
+		r.record(ctx, cluster, w.written)
+	}
 	if err != nil {
 		return fmt.Errorf("stopped after %s of %s keys: %w\nTo resume, run:\n  %s", ui.Number(w.written), ui.Number(len(edits)), err,
 			r.applyCommand(d))
@@ -177,4 +187,21 @@ func (r *keyRestore) write(ctx context.Context, editor etcd.KeyEditor, d *differ
 		return fmt.Errorf("could not restore %s; a new plan shows what still differs", ui.Plural(left, "key"))
 	}
 	return err
+}
+
+// record reports the change for the history of the cluster, also after Ctrl-C. It leaves out the prefixes: they may be whole keys, and
+// more users can read the cluster than its keys.
+func (r *keyRestore) record(ctx context.Context, cluster *v1alpha2.EtcdCluster, written int) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	text := fmt.Sprintf("%s set back to revision %d, of %s", ui.Plural(written, "key"), r.archived.Revision, ui.Time(r.archived.Time))
+	annotated := cluster.DeepCopy()
+	metav1.SetMetaDataAnnotation(&annotated.ObjectMeta, v1alpha2.AnnotationRestoredKeys, history.RestoredKeys(r.Clock.Now(), text))
+	kube, err := r.Kubernetes()
+	if err == nil {
+		err = kube.Patch(ctx, annotated, client.MergeFrom(cluster), cli.FieldOwner)
+	}
+	if err != nil {
+		_, _ = fmt.Fprintln(r.ErrOut, "The history of the cluster will lack this restore:", remote.ShortError(err))
+	}
 }

@@ -169,7 +169,8 @@ func splitKey(key string) (directory, name string) {
 	for i := range last {
 		segments[i] = escapeSegment(segments[i])
 	}
-	directory, name = strings.Join(segments[:last], ""), segments[last]
+	directory = strings.Join(segments[:last], "")
+	name = segments[last]
 	if isEverything(directory) && name != "" {
 		return directory + name[:1], name[1:]
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 )
 
 func listCommand(s *cli.Session) *cobra.Command {
@@ -25,14 +26,17 @@ func listCommand(s *cli.Session) *cobra.Command {
 		Example: `  kubectl etcd snapshot list demo
   kubectl etcd snapshot list -A
   kubectl etcd snapshot list demo -o json | jq '.items[0].uri'`,
-		Annotations:       cli.RequiresPermissions("`list` on `etcdsnapshots` and `etcdsnapshotschedules`"),
+		Annotations:       cli.RequiresPermissions("`list` on `etcdsnapshots` and `etcdsnapshotschedules`; with `-l` also on `etcdclusters`"),
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if v.All && len(args) > 0 {
 				return errors.New("--all-namespaces lists the snapshots of all clusters: remove the name, or use -n")
 			}
-			p, err := snapshotsView(s, args, v.All)
+			if err := v.Selector.CheckWith(args); err != nil {
+				return err
+			}
+			p, err := snapshotsView(s, args, v.All, &v.Selector)
 			if err != nil {
 				return err
 			}
@@ -43,7 +47,7 @@ func listCommand(s *cli.Session) *cobra.Command {
 	return cmd
 }
 
-func snapshotsView(s *cli.Session, args []string, all bool) (cli.View, error) {
+func snapshotsView(s *cli.Session, args []string, all bool, selector *cli.Selector) (cli.View, error) {
 	kube, err := s.Kubernetes()
 	if err != nil {
 		return nil, err
@@ -63,17 +67,38 @@ func snapshotsView(s *cli.Session, args []string, all bool) (cli.View, error) {
 	}
 	return func(ctx context.Context) (cli.Result, error) {
 		list, err := listSnapshots(ctx, kube, namespace, cluster)
+		if err == nil && selector.IsSet() {
+			err = list.keepSelected(ctx, kube, namespace, selector)
+		}
 		if err != nil {
 			return cli.Result{}, err
 		}
 		text := func(p ui.Page) string {
-			if len(list.Items)+len(list.Schedules) == 0 {
+			switch {
+			case len(list.Items)+len(list.Schedules) > 0:
+			case selector.IsSet():
+				return "No cluster that matches " + selector.String() + " has a snapshot.\n"
+			default:
 				return p.ScopeCommands(noSnapshotsMessage(namespace, cluster))
 			}
 			return list.Text(p, s.Clock.Now(), all)
 		}
 		return cli.Result{Text: text, Object: list}, nil
 	}, nil
+}
+
+// keepSelected drops the snapshots and schedules of the clusters that a selector does not match.
+func (l *SnapshotList) keepSelected(ctx context.Context, from client.Reader, namespace string, selector *cli.Selector) error {
+	clusters, err := remote.ListClusters(ctx, from, namespace, selector)
+	selected := map[client.ObjectKey]bool{}
+	for i := range clusters {
+		selected[client.ObjectKeyFromObject(&clusters[i])] = true
+	}
+	l.Items = slices.DeleteFunc(l.Items, func(s Snapshot) bool { return !selected[client.ObjectKey{Namespace: s.Namespace, Name: s.Cluster}] })
+	l.Schedules = slices.DeleteFunc(l.Schedules, func(s Schedule) bool {
+		return !selected[client.ObjectKey{Namespace: s.Namespace, Name: s.Cluster}]
+	})
+	return err
 }
 
 func noSnapshotsMessage(namespace, cluster string) string {

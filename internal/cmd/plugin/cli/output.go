@@ -35,6 +35,7 @@ type View func(context.Context) (Result, error)
 // ListFlags are the flags that define the output.
 type ListFlags struct {
 	output     string
+	Selector   Selector
 	All, watch bool
 }
 
@@ -42,8 +43,12 @@ type ListFlags struct {
 func (v *ListFlags) AddFlags(cmd *cobra.Command, things string) {
 	OutputFlag(cmd, &v.output, "table", "wide", "json", "yaml")
 	cmd.Flags().BoolVarP(&v.All, "all-namespaces", "A", false, "List the "+things+" of all namespaces")
+	v.Selector.AddFlag(cmd, things)
 	cmd.Flags().BoolVarP(&v.watch, "watch", "w", false, "Update the output every 2 s; on a terminal, in place")
 }
+
+// IsMachineReadable reports whether the output is JSON or YAML.
+func (v *ListFlags) IsMachineReadable() bool { return IsMachineReadable(v.output) }
 
 // OutputFlag adds the flag --output with these formats. The first one is the default.
 func OutputFlag(cmd *cobra.Command, output *string, formats ...string) {

@@ -17,13 +17,14 @@ func Commands(s *cli.Session) []*cobra.Command {
 }
 
 func doctorCommand(s *cli.Session) *cobra.Command {
+	var selector cli.Selector
 	var output string
 	var all, live bool
 	cmd := &cobra.Command{
 		Use:   "doctor [CLUSTER]",
 		Short: "Check a cluster for problems and risks",
 		Long: fmt.Sprintf(`Check a cluster for problems and risks: %d checks of its members, nodes, disks, network, certificates, versions and
-backups. Without a name, check all clusters of the namespace, and show the worst first. For more than %d clusters, use
+backups. Without a name, check all clusters of the namespace, and group the findings by check. For more than %d clusters, use
 the recorded status instead of querying the members. Also list the PVCs of deleted clusters, with the command that
 deletes them, and the objects that name a cluster which does not exist.
 
@@ -39,7 +40,7 @@ Exit codes:
 			"and core `resourcequotas`, `nodes` and `secrets`"),
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			list, err := examineAll(cmd.Context(), s, args, all, live)
+			list, err := examineAll(cmd.Context(), s, args, &selector, all, live)
 			if err != nil {
 				return err
 			}
@@ -51,6 +52,7 @@ Exit codes:
 	}
 	cli.OutputFlag(cmd, &output, "text", "json", "yaml")
 	cmd.Flags().BoolVarP(&all, "all-namespaces", "A", false, "Check the clusters of all namespaces")
+	selector.AddFlag(cmd, "clusters")
 	cmd.Flags().BoolVar(&live, "live", false, "Query the members of every cluster, however many clusters there are")
 	return cmd
 }

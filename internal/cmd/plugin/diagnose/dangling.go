@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/doctor"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // addMissing adds a report for each cluster that schedules, policies or Secrets name, and that does not exist.
@@ -46,7 +47,9 @@ func (l *ReportList) addMissing(ctx context.Context, from client.Reader, cluster
 		add("EtcdDefragPolicy", &policies.Items[i], policies.Items[i].Spec.ClusterRef.Name)
 	}
 	for i := range secrets.Items {
-		add("Secret", &secrets.Items[i], secrets.Items[i].Labels[v1alpha2.LabelClientCertificateOf])
+		if cluster := resource.RequestedCluster(&secrets.Items[i]); cluster.Namespace == secrets.Items[i].Namespace {
+			add("Secret", &secrets.Items[i], cluster.Name)
+		}
 	}
 	for i := range clusters {
 		delete(naming, client.ObjectKeyFromObject(&clusters[i]))

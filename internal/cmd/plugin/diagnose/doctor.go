@@ -2,9 +2,7 @@ package diagnose
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,7 +13,6 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/autoscaler"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
-	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/doctor"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -43,6 +40,7 @@ type ReportList struct {
 	Note string `json:"note,omitempty"`
 
 	allNamespaces bool
+	selector      *cli.Selector
 }
 
 // exit returns the exit code as an error, or nil for 0. Problems and warnings give ExitDegraded. Without any, unreachable members give
@@ -140,43 +138,4 @@ func (d *Report) readZones(ctx context.Context, reader client.Reader, subject *d
 			subject.Zones[nodes.Items[i].Name] = zone
 		}
 	}
-}
-
-// Text renders the findings and notes of each cluster.
-func (l ReportList) Text(p ui.Page) string {
-	var b strings.Builder
-	for i, d := range l.Items {
-		if i > 0 {
-			b.WriteString("\n")
-		}
-		fmt.Fprintf(&b, "%s (%s)\n", p.Paint(d.Name, ui.Bold), d.Namespace)
-		p := p
-		if l.allNamespaces {
-			p.Namespace = d.Namespace
-		}
-		for _, f := range d.Findings {
-			colour := map[doctor.Severity]ui.Paint{doctor.Problem: ui.Red, doctor.Warning: ui.Yellow}[f.Severity]
-			b.WriteString(p.Field(string(f.Severity), f.Check+": "+f.Evidence, colour))
-			b.WriteString(p.Field("", strings.ReplaceAll(f.Remediation, "`", ""), ui.Plain))
-		}
-		switch {
-		case len(d.Findings)+len(d.Notes)+len(l.Note) == 0:
-			fmt.Fprintf(&b, "%d checks have found nothing.\n", len(doctor.Checks))
-		case len(d.Findings) == 0:
-			b.WriteString("Some checks were not possible. The others have found nothing.\n")
-		}
-		for _, text := range d.Notes {
-			b.WriteString(p.Field("Note", text, ui.Dim))
-		}
-	}
-	if len(l.Items) == 0 {
-		b.WriteString("There is no EtcdCluster here; use -A for all namespaces.\n")
-	}
-	for _, r := range l.Retained {
-		b.WriteString("\n" + r.text(p))
-	}
-	if l.Note != "" {
-		b.WriteString("\n" + p.Field("Note", l.Note, ui.Dim))
-	}
-	return b.String()
 }

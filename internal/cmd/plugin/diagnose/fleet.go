@@ -28,8 +28,11 @@ const maxLive = 10
 const liveAtOnce = 10
 
 // examineAll checks the cluster that an argument names, or all of the namespace or of all namespaces.
-func examineAll(ctx context.Context, s *cli.Session, args []string, all, live bool) (ReportList, error) {
-	list := ReportList{APIVersion: cli.Schema, Kind: "DiagnosisList", Items: []Report{}, allNamespaces: all}
+func examineAll(ctx context.Context, s *cli.Session, args []string, selector *cli.Selector, all, live bool) (ReportList, error) {
+	list := ReportList{APIVersion: cli.Schema, Kind: "DiagnosisList", Items: []Report{}, allNamespaces: all, selector: selector}
+	if err := selector.CheckWith(args); err != nil {
+		return list, err
+	}
 	obs, err := s.NewObserver()
 	switch {
 	case err != nil:
@@ -67,7 +70,7 @@ func (l *ReportList) addClusters(ctx context.Context, s *cli.Session, obs *remot
 	if l.allNamespaces {
 		namespace = ""
 	}
-	clusters, err := remote.ListClusters(ctx, obs.Reader, namespace)
+	clusters, err := remote.ListClusters(ctx, obs.Reader, namespace, l.selector)
 	if err != nil {
 		return err
 	}
@@ -77,8 +80,10 @@ func (l *ReportList) addClusters(ctx context.Context, s *cli.Session, obs *remot
 	} else {
 		l.addRecorded(ctx, lists, clusters, s.Clock.Now())
 	}
-	l.addMissing(ctx, lists, clusters, namespace)
-	l.addRetained(ctx, obs.Reader, clusters, client.InNamespace(namespace))
+	if !l.selector.IsSet() { // a cluster that does not exist has no labels
+		l.addMissing(ctx, lists, clusters, namespace)
+		l.addRetained(ctx, obs.Reader, clusters, client.InNamespace(namespace))
+	}
 	slices.SortStableFunc(l.Items, func(a, b Report) int { return cmp.Compare(a.rank(), b.rank()) })
 	return ctx.Err()
 }

@@ -161,6 +161,9 @@ func (r *restoreOptions) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 
 // namedCluster returns the cluster whose data the user asks for: the one in --like, or else the one to restore.
 func (r *restoreOptions) namedCluster() client.ObjectKey {
+	if namespace, name, isElsewhere := strings.Cut(r.likeCluster, "/"); isElsewhere {
+		return client.ObjectKey{Namespace: namespace, Name: name}
+	}
 	return client.ObjectKey{Namespace: r.cluster.Namespace, Name: cmp.Or(r.likeCluster, r.cluster.Name)}
 }
 

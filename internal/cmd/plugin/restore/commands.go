@@ -68,7 +68,7 @@ example after a backup tool has recreated it, keeps its spec and bootstraps from
 	flags.BoolVar(&r.inPlace, "in-place", false, "Replace the data of an existing cluster")
 	flags.StringVar(&r.from, "from", "", "Data to restore: an EtcdSnapshot or a location (s3://, az://, gs://, pvc://); "+
 		"also volume/PVC; without --in-place also ./file or volumes; with it also previous or present")
-	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster whose spec is copied (default: the one that the snapshot was taken from)")
+	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster to copy the spec from, as [NAMESPACE/]NAME (default: that of the snapshot)")
 	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
 	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
 	flags.BoolVarP(&r.yes, "yes", "y", false, "Like --apply, and skip the confirmations: of a spec from an archive, and of retained PVCs")

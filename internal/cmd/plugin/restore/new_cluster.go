@@ -305,8 +305,10 @@ func (r *restoreOptions) note(format string, args ...any) {
 // copySpec gives the new cluster the spec of the one in --like, or of the one that the snapshot was taken from. Without such a cluster,
 // it uses minimalSpec.
 func (r *restoreOptions) copySpec(ctx context.Context) error {
-	key := types.NamespacedName{Namespace: r.cluster.Namespace, Name: r.likeCluster}
-	if r.likeCluster == "" && r.snapshot != nil {
+	var key types.NamespacedName
+	if r.likeCluster != "" {
+		key = r.namedCluster()
+	} else if r.snapshot != nil {
 		key = types.NamespacedName{Namespace: r.snapshot.Namespace, Name: r.snapshot.Spec.ClusterRef.Name}
 	}
 	if key.Name == "" && r.archived != nil {

@@ -131,6 +131,11 @@ func (all *risks) addAccess(c *v1alpha2.EtcdCluster) {
 		users = append(users, fmt.Sprintf("%s (%s, roles %v)", u.Name, login, u.Roles))
 	}
 	all.add(len(users) > 0, "these users get access: %s", strings.Join(users, ", "))
+	var applications []string
+	for _, a := range resource.Applications(c) {
+		applications = append(applications, a.Namespace+" as "+a.CommonName)
+	}
+	all.addNames("other namespaces get client certificates", applications)
 	all.add(len(auth.Roles) > 0, "auth.roles sets what users may read and write")
 }
 

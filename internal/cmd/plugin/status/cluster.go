@@ -113,7 +113,9 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 	if withheld := resource.MessageWith(c, v1alpha2.ConditionUpgradeReady, reasons.DowngradeNotAllowed); withheld != "" {
 		s.Notes = append(s.Notes, withheld)
 	}
-	s.BackupMissing = slices.Contains(observe.RecordedRisks(c), "NoBackup")
+	s.Backup = backupOf(c, now)
+	s.Risks = observe.RecordedRisks(c)
+	s.BackupMissing = slices.Contains(s.Risks, "NoBackup")
 	voters, healthy := 0, 0
 	for i := range st.Members {
 		m := recordedMember(&st.Members[i], st.Leader)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
@@ -35,7 +36,7 @@ func (s Cluster) Text(p ui.Page) string {
 	case s.ClusterID != "":
 		out.WriteString(p.Field("Backup", fmt.Sprintf("none; take snapshots with: "+backup.ScheduleHint, s.Name), ui.Yellow))
 	}
-	out.WriteString(s.archivesText(p))
+	out.WriteString(s.archivesText(p) + s.Backup.text(p))
 	alarms, with := "none", ui.Plain
 	if len(s.Alarms) > 0 {
 		alarms = strings.Join(s.Alarms, ", ")
@@ -314,9 +315,9 @@ func problemsText(s Cluster, p ui.Page) string {
 // Text renders one line for each cluster.
 func (l ClusterList) Text(p ui.Page, namespaces bool) string {
 	t := &ui.Table{Columns: []ui.Column{
-		{Head: "NAME"}, {Head: "HEALTH"}, {Head: "MEMBERS"}, {Head: "VERSION", Priority: 3}, {Head: "LEADER", Priority: 4},
-		{Head: "DB", Right: true, Priority: 2}, {Head: "QUOTA", Right: true, Priority: 1}, {Head: "CHANGED", Right: true, Priority: 5},
-		{Head: "MESSAGE"},
+		{Head: "NAME"}, {Head: "HEALTH"}, {Head: "MEMBERS"}, {Head: "RPO", Right: true}, {Head: "RISKS", Right: true},
+		{Head: "VERSION", Priority: 3}, {Head: "DB", Right: true, Priority: 2}, {Head: "QUOTA", Right: true, Priority: 1},
+		{Head: "LEADER"}, {Head: "CHANGED", Right: true}, {Head: "MESSAGE"},
 	}}
 	if namespaces {
 		t.Columns = append([]ui.Column{{Head: "NAMESPACE"}}, t.Columns...)
@@ -336,13 +337,17 @@ func (l ClusterList) Text(p ui.Page, namespaces bool) string {
 		}
 		row := []ui.Cell{
 			{Text: s.Name}, {Text: string(s.Health), Paint: paintOf(s.Health)}, {Text: fmt.Sprintf("%d/%d", s.MembersReady, s.MembersDesired)},
-			{Text: s.versionCell()}, {Text: ui.OrDash(s.Leader)}, {Text: size},
-			{Text: quota, Paint: quotaPaint}, {Text: written}, {Text: messageCell(s)},
+			s.rpoCell(), {Text: strconv.Itoa(len(s.Risks))}, {Text: s.versionCell()}, {Text: size}, {Text: quota, Paint: quotaPaint},
+			{Text: ui.OrDash(s.Leader)}, {Text: written}, {Text: messageCell(s)},
 		}
 		if namespaces {
 			row = append([]ui.Cell{{Text: s.Namespace}}, row...)
 		}
 		t.Add(row...)
+	}
+	if leader := len(t.Columns) - 3; !p.Wide { // the message needs the room of LEADER and CHANGED
+		t.RemoveColumn(leader)
+		t.RemoveColumn(leader)
 	}
 	return t.Render(p)
 }
@@ -367,7 +372,7 @@ func messageCell(s Cluster) string {
 	case s.Slow != "" && s.Operator.Outlook == progress.Ready.String():
 		return s.Slow
 	case s.Health == Healthy && s.Operator.Outlook == progress.Ready.String():
-		return ""
+		return strings.Join(s.Risks, ", ")
 	}
 	return s.Operator.Message
 }

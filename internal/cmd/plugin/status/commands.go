@@ -1,5 +1,5 @@
-// Package status has the commands "status" and "explain". It turns an observation into models, which are also the documented JSON
-// output. The files that end in _text.go render these models, and are pure.
+// Package status has the commands "status", "explain" and "history". It turns an observation into models, which are also the
+// documented JSON output. The files that end in _text.go render these models, and are pure.
 package status
 
 import (
@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,8 +21,10 @@ import (
 
 // Commands returns the commands of this package.
 func Commands(s *cli.Session) []*cobra.Command {
-	return []*cobra.Command{statusCommand(s), explainCommand(s)}
+	return []*cobra.Command{statusCommand(s), explainCommand(s), historyCommand(s)}
 }
+
+var errNameWithAll = errors.New("--all-namespaces lists all clusters: remove the name, or use -n")
 
 const exitCodes = `Exit codes:
   0  healthy, or paused or a standby as requested
@@ -37,7 +40,10 @@ func statusCommand(s *cli.Session) *cobra.Command {
 		Use:   "status [CLUSTER]",
 		Short: "Show the state of a cluster, or a line for each cluster",
 		Long: `Show the state of a cluster: the live state of its members, and what the operator is doing and why. Without a name,
-list the clusters from their recorded status, least healthy first.
+list the clusters from their recorded status, worst first.
+
+RPO is the age of the newest point that can be restored. RISKS are the warnings of "kubectl etcd doctor". For an audit
+of backups, JSON and YAML also have the recovery window, the last test restore and the encryption.
 
 LAG is the number of Raft entries that a member has not applied yet, compared with the leader. "Expected" appears if the
 operator's rules give a different decision than the operator last reported. "kubectl etcd explain" shows the details.
@@ -45,14 +51,15 @@ operator's rules give a different decision than the operator last reported. "kub
 ` + exitCodes,
 		Example: `  kubectl etcd status demo
   kubectl etcd status demo -w
-  kubectl etcd status -A
+  kubectl etcd status -A -l tier=prod
+  kubectl etcd status -A -o json | jq '.items[] | {namespace, name, backup}'
   kubectl etcd status demo -o json | jq .health`,
 		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; without a name, or for completion, `list` on `etcdclusters`. " +
-			"To show when the first snapshot is due, `list` on `etcdsnapshotschedules`"),
+			"To show when the first snapshot is due, `list` on `etcdsnapshotschedules`; for the audit also on `etcdsnapshots`"),
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, err := statusView(cmd.Context(), s, args, pod, v.All)
+			p, err := statusView(cmd.Context(), s, args, pod, &v)
 			if err != nil {
 				return err
 			}
@@ -98,30 +105,33 @@ whether the operator's last reported decision differs.`,
 	return cmd
 }
 
-func statusView(ctx context.Context, s *cli.Session, args []string, pod string, all bool) (cli.View, error) {
+func statusView(ctx context.Context, s *cli.Session, args []string, pod string, v *cli.ListFlags) (cli.View, error) {
+	if err := v.Selector.CheckWith(append(args, strings.Fields(pod)...)); err != nil {
+		return nil, err
+	}
 	obs, err := s.NewObserver()
 	if err != nil {
 		return nil, err
 	}
 	if len(args) == 0 && pod != "" {
 		key, err := s.ClusterOf(ctx, obs.Reader, pod)
-		return clusterView(obs, key), err
+		return clusterView(obs, key, v), err
 	}
 	if len(args) == 0 {
 		namespace, err := s.Namespace()
 		if err != nil {
 			return nil, err
 		}
-		return listView(s, obs, namespace, all), nil
+		return listView(s, obs, namespace, v), nil
 	}
-	if all {
-		return nil, errors.New("--all-namespaces lists all clusters: remove the name, or use -n")
+	if v.All {
+		return nil, errNameWithAll
 	}
 	key, err := s.ClusterKey(args[0])
-	return clusterView(obs, key), err
+	return clusterView(obs, key, v), err
 }
 
-func clusterView(obs *remote.Observer, key types.NamespacedName) cli.View {
+func clusterView(obs *remote.Observer, key types.NamespacedName, v *cli.ListFlags) cli.View {
 	return func(ctx context.Context) (cli.Result, error) {
 		o, err := obs.Observe(ctx, key)
 		if err != nil {
@@ -129,16 +139,19 @@ func clusterView(obs *remote.Observer, key types.NamespacedName) cli.View {
 		}
 		c := Of(o)
 		c.ReadSchedules(ctx, obs.Reader, o.At)
+		if v.IsMachineReadable() {
+			c.audit(ctx, obs.Reader, o.Cluster)
+		}
 		return cli.Result{Text: c.Text, Object: c, Code: c.Health.ExitCode()}, nil
 	}
 }
 
-func listView(s *cli.Session, obs *remote.Observer, namespace string, all bool) cli.View {
-	if all {
+func listView(s *cli.Session, obs *remote.Observer, namespace string, v *cli.ListFlags) cli.View {
+	if v.All {
 		namespace = ""
 	}
 	return func(ctx context.Context) (cli.Result, error) {
-		found, err := remote.ListClusters(ctx, obs.Reader, namespace)
+		found, err := remote.ListClusters(ctx, obs.Reader, namespace, &v.Selector)
 		if err != nil {
 			return cli.Result{}, err
 		}
@@ -146,9 +159,14 @@ func listView(s *cli.Session, obs *remote.Observer, namespace string, all bool) 
 			APIVersion: cli.Schema, Kind: "ClusterStatusList",
 			Items: make([]Cluster, len(found)),
 		}
+		lists := remote.ShareLists(obs.Reader, namespace)
 		worst, absences := Healthy, map[string]time.Duration{}
 		for i := range found {
 			list.Items[i] = Recorded(&found[i], s.Clock.Now())
+			if v.IsMachineReadable() {
+				list.Items[i].ReadSchedules(ctx, lists, s.Clock.Now())
+				list.Items[i].audit(ctx, lists, &found[i])
+			}
 			shard := kube.OwnerOf(&found[i])
 			if _, known := absences[shard]; !known {
 				absences[shard] = remote.OperatorAbsence(ctx, obs.Reader, &found[i], s.Clock.Now())
@@ -161,15 +179,18 @@ func listView(s *cli.Session, obs *remote.Observer, namespace string, all bool) 
 			}
 		}
 		slices.SortStableFunc(list.Items, worstFirst)
-		text := func(p ui.Page) string { return list.Text(p, all) }
+		text := func(p ui.Page) string { return list.Text(p, v.All) }
 		if len(found) == 0 {
-			text = func(ui.Page) string { return noClustersMessage(namespace) }
+			text = func(ui.Page) string { return noClustersMessage(namespace, &v.Selector) }
 		}
 		return cli.Result{Text: text, Object: list, Code: worst.ExitCode()}, nil
 	}
 }
 
-func noClustersMessage(namespace string) string {
+func noClustersMessage(namespace string, selector *cli.Selector) string {
+	if selector.IsSet() {
+		return selector.NoMatch()
+	}
 	if namespace == "" {
 		return "There is no EtcdCluster.\n"
 	}

@@ -30,14 +30,14 @@ func (h Health) ExitCode() int {
 }
 
 // worstFirst sorts clusters by health. Degraded clusters are sorted by how many more failures they tolerate. Among other clusters of equal
-// health, those that the operator is not reconciling come first.
+// health, those that the operator is not reconciling come first, and then those with the worst backups and the most risks.
 func worstFirst(a, b Cluster) int {
 	if a.Health == Degraded && b.Health == Degraded {
-		return a.Quorum.MayFail - b.Quorum.MayFail
+		return cmp.Or(a.Quorum.MayFail-b.Quorum.MayFail, riskiestFirst(a, b))
 	}
 	order := []Health{Unavailable, Unknown, Degraded, Stalled, Starting, Forming, Joining, Healthy, Standby, Paused}
 	unattendedFirst := min(len(b.Operator.Behind), 1) - min(len(a.Operator.Behind), 1)
-	return cmp.Or(slices.Index(order, a.Health)-slices.Index(order, b.Health), unattendedFirst)
+	return cmp.Or(slices.Index(order, a.Health)-slices.Index(order, b.Health), unattendedFirst, riskiestFirst(a, b))
 }
 
 // healthInputs are the facts that determine the health of a cluster. They come from a live observation or from the

@@ -68,6 +68,10 @@ type Cluster struct {
 	Database *Database `json:"database,omitempty"`
 	// LastSnapshot is the newest complete EtcdSnapshot of the cluster. It is absent if there is none.
 	LastSnapshot *LastSnapshot `json:"lastSnapshot,omitempty"`
+	// Backup is absent if there is no point to restore.
+	Backup *Backup `json:"backup,omitempty"`
+	// Risks are the checks of "doctor" that the operator has found to warn.
+	Risks []string `json:"risks,omitempty"`
 	// BackupMissing is true if there is neither a snapshot nor an active schedule.
 	BackupMissing bool `json:"backupMissing,omitempty"`
 	// Archives are the continuous backups of the cluster.
@@ -126,6 +130,34 @@ type Database struct {
 	// QuotaBytes is the size at which etcd stops accepting writes.
 	QuotaBytes int64 `json:"quotaBytes,omitempty"`
 }
+
+// Backup says what a restore would lose, and how far it could go back.
+type Backup struct {
+	// RPOSeconds is the age of the newest point that can be restored.
+	RPOSeconds int64 `json:"rpoSeconds"`
+	// PromisedSeconds is the age that the schedules allow. It is absent while the cluster is paused or a standby.
+	PromisedSeconds int64 `json:"promisedSeconds,omitempty"`
+	// Exceeded is true if the RPO is above that.
+	Exceeded bool `json:"exceeded"`
+	// RestorableSince is the oldest point that can be restored.
+	RestorableSince metav1.Time `json:"restorableSince,omitzero"`
+	// VerifiedAt is when the newest snapshot with a successful test restore was saved.
+	VerifiedAt metav1.Time `json:"verifiedAt,omitzero"`
+	// Encryption is the weakest one among the snapshots and archives: None, ServerSide or ClientSide. A bucket's own default is unknown.
+	Encryption Encryption `json:"encryption,omitempty"`
+	// ActiveSchedules are the schedules that are not suspended.
+	ActiveSchedules []string `json:"activeSchedules,omitempty"`
+}
+
+// Encryption is who encrypts a backup.
+type Encryption string
+
+// The values of Encryption.
+const (
+	Unencrypted Encryption = "None"
+	ServerSide  Encryption = "ServerSide"
+	ClientSide  Encryption = "ClientSide"
+)
 
 // LastSnapshot is the newest complete snapshot of a cluster.
 type LastSnapshot struct {
