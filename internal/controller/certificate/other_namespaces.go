@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/rand"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -56,13 +57,25 @@ func (r *Reconciler) refuseUnlisted(ctx context.Context, key client.ObjectKey) {
 			return
 		}
 	}
-	start := r.Now().Second() % len(requests) // Secrets that cannot be written must not block the others
-	for i := range min(len(requests), maxRefusals) {
-		secret := client.ObjectKeyFromObject(&requests[(start+i)%len(requests)])
+	for _, request := range nextRefusals(requests) {
+		secret := client.ObjectKeyFromObject(&request)
 		if err := r.refuse(ctx, cluster, secret); err != nil {
 			log.FromContext(ctx).Info("cannot refuse a certificate request", "secret", secret.String(), "error", err.Error())
 		}
 	}
+}
+
+// nextRefusals chooses at random, because Secrets that cannot be written must not block the others. Those with a certificate come first.
+func nextRefusals(due []metav1.PartialObjectMetadata) []metav1.PartialObjectMetadata {
+	var issued, others []metav1.PartialObjectMetadata
+	for _, i := range rand.Perm(len(due)) {
+		if metav1.HasAnnotation(due[i].ObjectMeta, v1alpha2.AnnotationCertificate) {
+			issued = append(issued, due[i])
+		} else {
+			others = append(others, due[i])
+		}
+	}
+	return slices.Concat(issued, others)[:min(len(due), maxRefusals)]
 }
 
 // readConsent returns a cluster without a UID if there is none.

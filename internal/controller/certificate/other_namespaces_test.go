@@ -1,11 +1,14 @@
 package certificate
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -103,5 +106,43 @@ func TestAListedApplicationKeepsAShortCertificateUntilConsentEnds(t *testing.T) 
 				t.Errorf("the Secret is %+v", s)
 			}
 		})
+	}
+}
+
+func TestSecretsThatCannotBeWrittenDoNotBlockAWithdrawal(t *testing.T) {
+	w := newClusterForShop(t)
+	secret := w.requestFrom("shop", "app", nil)
+	w.refusals = map[string]error{}
+	for i := range 100 {
+		s := &corev1.Secret{Namespace: "other", Name: fmt.Sprint("locked-", i), Labels: secret().Labels}
+		kubetest.Must(t, w.store.Create(t.Context(), s))
+		w.refusals["update "+s.Name] = errors.New("a policy protects this Secret")
+	}
+	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS.Client.Auto.Applications = nil })
+	_, err := w.pass()
+	kubetest.Must(t, err)
+	if hasAnyPEM(secret()) {
+		t.Error("the Secret still has its certificate")
+	}
+}
+
+// With watchNamespaces, the cache answers with an error for every other namespace. Each reconcile would fail, and be repeated forever.
+func TestARequestForAnUnwatchedNamespaceStartsNoReconcile(t *testing.T) {
+	w := newClusterForShop(t)
+	w.Client = kubetest.RefuseIf(w.store, func(r kubetest.Request) error {
+		if r.Name == "unwatched" {
+			return errors.New("unknown namespace for the cache")
+		}
+		return nil
+	})
+	for cluster, want := range map[client.ObjectKey]int{
+		demo: 1, {Namespace: demo.Namespace, Name: "missing"}: 1, {Namespace: "far", Name: "unwatched"}: 0,
+	} {
+		secret := &metav1.PartialObjectMetadata{Namespace: "shop", Name: "app", Labels: map[string]string{
+			v1alpha2.LabelClientCertificateOf: cluster.Name, v1alpha2.LabelClusterNamespace: cluster.Namespace,
+		}}
+		if got := w.clustersReferencing(t.Context(), TrimMetadata(secret)); len(got) != want {
+			t.Errorf("a request for %s starts the reconciles %v", cluster, got)
+		}
 	}
 }

@@ -43,10 +43,15 @@ func SecretMetadata() *metav1.PartialObjectMetadata {
 
 // clustersReferencing returns the clusters whose spec names a Secret, and the cluster from which the Secret requests a certificate.
 func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.PartialObjectMetadata) (requests []reconcile.Request) {
-	if cluster := resource.RequestedCluster(secret); cluster.Name != "" {
+	if cluster := resource.RequestedCluster(secret); cluster.Name != "" && r.canRead(ctx, cluster) {
 		requests = append(requests, reconcile.Request{NamespacedName: cluster})
 	}
 	return append(requests, watch.ByReference(ctx, r.Client, secret, "certificates", referencedSecrets)...)
+}
+
+// canRead reports whether the cache has an answer for a cluster. A Secret may name any namespace, also one that is not watched.
+func (r *Reconciler) canRead(ctx context.Context, cluster client.ObjectKey) bool {
+	return client.IgnoreNotFound(r.Client.Get(ctx, cluster, &v1alpha2.EtcdCluster{}, client.UnsafeDisableDeepCopy)) == nil
 }
 
 // TrimMetadata returns what a cache has to keep of the metadata of a Secret: its name, and a request for a certificate.
