@@ -3,6 +3,7 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -76,9 +77,11 @@ func (l *log) end(e *entry, result string) {
 }
 
 // trimmed drops the oldest entries that have ended. One that the status still reports begins again in each reconcile, and is
-// dropped again at once.
+// dropped again at once. So the order within a second must not depend on which entry was added last.
 func (l *log) trimmed() []entry {
-	slices.SortStableFunc(l.entries, func(a, b entry) int { return a.StartedAt.Compare(b.StartedAt.Time) })
+	slices.SortStableFunc(l.entries, func(a, b entry) int {
+		return cmp.Or(a.StartedAt.Compare(b.StartedAt.Time), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.ID, b.ID))
+	})
 	for len(l.entries) > maxEntries {
 		i := max(slices.IndexFunc(l.entries, func(e entry) bool { return !isOpen(&e) }), 0)
 		l.entries = slices.Delete(l.entries, i, i+1)

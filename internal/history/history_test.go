@@ -65,3 +65,15 @@ func TestRestoredKeysAreRecordedOnceAndOnlyForThisCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestEntriesOfOneSecondDoNotDisplaceEachOtherForever(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{}
+	for i := range maxEntries + 1 {
+		at := noon.Add(time.Duration(max(i, 1)) * time.Minute)
+		c.Status.Replacements = append(c.Status.Replacements, v1alpha2.ReplacementRecord{Member: fmt.Sprint("m", i), Time: metav1.NewTime(at)})
+		reconcile(c, at)
+	}
+	if changed := reconcile(c, noon.Add(time.Hour)); len(changed) > 0 {
+		t.Errorf("entries that were dropped came back: %+v", changed)
+	}
+}
