@@ -115,7 +115,9 @@ func cannotMove(c Cluster, m Member) bool {
 	hasFailed := slices.ContainsFunc(c.RecentReplacements, func(r RecentReplacement) bool {
 		return r.Member == m.Name && r.Reason == reasons.NodeCordoned && r.GiveUpReason != "" && r.GiveUpReason != uncordoned
 	})
-	return !m.Healthy() || !hasEmptyNode || hasFailed
+	// The PDB cannot tell m from a member that is moving, whose replacement may have taken the last empty node.
+	awaitsOther := c.count(func(o Member) bool { return isMoving(o) && isStaying(o) }) > 0
+	return !m.Healthy() || (!awaitsOther && (!hasEmptyNode || hasFailed))
 }
 
 // crowdedMember finds a member that shares its node or its zone with too many others. The target must have at least two members fewer, so

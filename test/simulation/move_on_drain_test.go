@@ -64,3 +64,28 @@ func TestRolloutNeedsNoEvictionWithMoveOnDrain(t *testing.T) {
 	w.waitFor("the upgrade is finished", func() bool { return isSettledAt("3.6.18")(w) })
 	w.verifySameMembers()
 }
+
+// The new member takes the only empty node, so the member on the second cordoned node cannot move. Its eviction has to wait anyway:
+// the PDB cannot tell it from the member that moves.
+func TestSecondDrainAllowsNoEvictionInTheMiddleOfAMove(t *testing.T) {
+	w := newWorld(t, 1)
+	w.useStorage(localDisks)
+	w.createAndSettle(3, "")
+	w.change(func(s *clusterSpec) { s.MemberReplacement.MoveOnDrain = true })
+	w.addNode("node-d", "zone-a")
+	w.runFor(time.Minute)
+	voters := w.stayingVoters()
+	first, second := w.podOf(voters[0]), w.podOf(voters[1])
+	w.cordon(first.Spec.NodeName, true)
+	w.cordon(second.Spec.NodeName, true)
+	w.waitFor("a member has moved", func() bool {
+		now := w.stayingVoters()
+		hasMoved := !slices.Contains(now, first.Name) || !slices.Contains(now, second.Name)
+		if !hasMoved && w.budgetAllows(first) {
+			t.Fatalf("the PDB allows an eviction: %s", w.describe())
+		}
+		return hasMoved
+	})
+	w.waitFor("the other member may be evicted", func() bool { return w.ready() && w.budgetAllows(second) })
+	w.verify()
+}
