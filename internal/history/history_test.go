@@ -77,3 +77,13 @@ func TestEntriesOfOneSecondDoNotDisplaceEachOtherForever(t *testing.T) {
 		t.Errorf("entries that were dropped came back: %+v", changed)
 	}
 }
+
+func TestARecoveryThatFailsAtOnceHasAnEntry(t *testing.T) {
+	for age, want := range map[time.Duration]int{time.Second: 1, 48 * time.Hour: 0} {
+		c := &v1alpha2.EtcdCluster{}
+		c.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryFailed, StartedAt: metav1.NewTime(noon.Add(-age))}
+		if changed := reconcile(c, noon); len(changed) != want {
+			t.Errorf("after %s, the history has %+v", age, changed)
+		}
+	}
+}

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// followRecovery follows a recovery or a restore in place. It ignores one that ended before the cluster had a history.
+// followRecovery follows a recovery or a restore in place. It ignores an old one that ended before the cluster had a history.
 func (l *log) followRecovery(st *v1alpha2.EtcdClusterStatus) {
 	r := st.Recovery
 	if r == nil {
@@ -22,7 +22,7 @@ func (l *log) followRecovery(st *v1alpha2.EtcdClusterStatus) {
 	l.end(l.find(v1alpha2.HistoryRestore, func(e *entry) bool { return isOpen(e) && e.ID != id }), "another request has replaced it")
 	e := l.find(v1alpha2.HistoryRestore, withID(id))
 	hasEnded := r.Phase == v1alpha2.RecoveryComplete || r.Phase == v1alpha2.RecoveryFailed
-	if e == nil && !hasEnded {
+	if e == nil && (!hasEnded || l.now.Sub(r.StartedAt.Time) < time.Hour) {
 		e = l.begin(v1alpha2.HistoryRestore, id, r.StartedAt, "")
 	}
 	if e == nil || !isOpen(e) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -102,7 +103,9 @@ func mustMove(c Cluster, m Member) bool {
 func HoldsEvictions(c Cluster) bool {
 	seesNodes := c.count(func(m Member) bool { return m.Cordoned != Unknown }) > 0
 	mayMove := c.MoveOnDrain && c.Want > 2 && seesNodes && !forbidsMoves(c) && c.Versions.Downgrade.Target == ""
-	return mayMove && c.count(func(m Member) bool { return m.Cordoned == Yes && isVoter(m) && isStaying(m) && cannotMove(c, m) }) == 0
+	isDrainedSpare := func(m Member) bool { return m.Cordoned == Yes && m.Ready } // before etcd 3.5.19, the PDB counts a learner
+	return mayMove && !slices.ContainsFunc(c.Spare.Members, isDrainedSpare) &&
+		c.count(func(m Member) bool { return m.Cordoned == Yes && isVoter(m) && isStaying(m) && cannotMove(c, m) }) == 0
 }
 
 // cannotMove reports whether an eviction is better for m than to wait. On the node of another member, one failure would stop both.
@@ -222,4 +225,13 @@ func cordonNote(c Cluster) string {
 		why = "no other node is available for it"
 	}
 	return fmt.Sprintf("; the node %s is cordoned, and cannot be drained while %s is there: %s", m.Topology.Node, m.Name, why)
+}
+
+// heldDrainNote says that a drain has to wait too, if the decision to wait keeps a move for moveOnDrain from starting.
+func heldDrainNote(c Cluster, wait Decision) string {
+	m, ok := cordonedMember(c)
+	if !ok || c.Want <= 2 || c.count(isMoving) > 0 || strings.Contains(wait.Message, " is cordoned") {
+		return ""
+	}
+	return fmt.Sprintf("; until then, %s cannot move, and its cordoned node %s cannot be drained", m.Name, m.Topology.Node)
 }

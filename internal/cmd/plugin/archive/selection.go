@@ -157,7 +157,9 @@ func selectionOf[T string | []byte](keys []T) selection {
 	}
 	var s selection
 	for _, directory := range slices.Sorted(maps.Keys(found)) {
-		s.prefixes = append(s.prefixes, directory+found[directory])
+		if prefix := directory + found[directory]; strings.Trim(prefix, "/") != "" { // the key / has no prefix of its own
+			s.prefixes = append(s.prefixes, prefix)
+		}
 	}
 	return s
 }

@@ -49,3 +49,9 @@ func TestASuggestionHasAllItsKeysAndNeverTheWholeKeySpace(t *testing.T) {
 		}
 	})
 }
+
+func TestTheKeySlashDoesNotWidenASuggestion(t *testing.T) {
+	if s := selectionOf([]string{"/", "/app/a", "/app/b"}); !slices.Equal(s.prefixes, []string{"/app/"}) {
+		t.Errorf("got %q", s.prefixes)
+	}
+}
