@@ -104,8 +104,9 @@ func addEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 		mountFiles(pod, volumeEtcdTLS, task.EtcdTLSRoot, sources)
 	}
 	if in.Source.Root != "" {
+		// The key of the next password is gone once its change is complete. The attempt then has to fail, and not wait for its deadline.
 		agent.Env = append(agent.Env, corev1.EnvVar{Name: task.EnvEtcdUser, Value: RootUser},
-			secretKeyEnv(task.EnvEtcdPassword, in.Source.Root, in.Source.PasswordKey, false))
+			secretKeyEnv(task.EnvEtcdPassword, in.Source.Root, in.Source.PasswordKey, true))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -345,6 +346,9 @@ func TestAgentGetsTheCredentialsThatMembersRequire(t *testing.T) {
 	passwordSource := func(job string) string {
 		for _, e := range w.job(job).Spec.Template.Spec.Containers[0].Env {
 			if e.Name == task.EnvEtcdPassword {
+				if !ptr.Deref(e.ValueFrom.SecretKeyRef.Optional, false) {
+					t.Error("the Pod would never start if the change of the password ended first")
+				}
 				return e.ValueFrom.SecretKeyRef.Name + " " + e.ValueFrom.SecretKeyRef.Key
 			}
 		}

@@ -57,6 +57,7 @@ spec:
             secretKeyRef:
               key: password
               name: db-operator-root
+              optional: true
         - name: AWS_ACCESS_KEY_ID
           valueFrom:
             secretKeyRef:
