@@ -306,7 +306,7 @@ type AuthUser struct {
 }
 
 // AnnotationGeneratePassword with the value "true" on the Secret of a password makes the operator write a random one, if it has none.
-const AnnotationGeneratePassword = "etcd-operator.cozystack.io/generate-password"
+const AnnotationGeneratePassword = "etcd-operator.cozystack.io/generate-password" //nolint:gosec // a name, not a password
 
 // AuthRole is a role of etcd.
 type AuthRole struct {

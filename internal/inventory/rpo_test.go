@@ -56,7 +56,8 @@ func TestRPOIsTheAgeOfWhatCanBeRestored(t *testing.T) {
 		"an archive was just suspended":          {[]func(*backedUp){archiving, suspend}, RPO{true, 2 * time.Hour, continuous}},
 		"nothing checks a deleted archive":       {[]func(*backedUp){archiving, remove}, RPO{true, 2 * time.Hour, continuous}},
 		"the archive is of the timeline before a restore": {
-			[]func(*backedUp){archiving, func(b *backedUp) { b.schedules[0].Status.Continuous.Timeline = "0" }}, RPO{true, 2 * time.Hour, continuous},
+			[]func(*backedUp){archiving, func(b *backedUp) { b.schedules[0].Status.Continuous.Timeline = "0" }},
+			RPO{true, 2 * time.Hour, continuous},
 		},
 		"a paused cluster needs no backups": {
 			[]func(*backedUp){func(b *backedUp) { b.Spec.Replicas = new(int32(0)) }}, RPO{true, 2 * time.Hour, 0},

@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -82,7 +83,8 @@ func (c *cluster) tryPlugin(args ...string) (string, error) {
 		In: strings.NewReader(""), Out: &out, ErrOut: &out,
 		Clock: clock.RealClock{}, Getenv: func(string) string { return "" },
 	}))
-	cmd.SetArgs(append(args, "--kubeconfig="+testbed.Kubeconfig(), "--namespace="+c.namespace))
+	end := slices.Index(slices.Concat(args, []string{"--"}), "--") // what follows is for etcdctl
+	cmd.SetArgs(slices.Concat(args[:end], []string{"--kubeconfig=" + testbed.Kubeconfig(), "--namespace=" + c.namespace}, args[end:]))
 	err := cmd.ExecuteContext(c.ctx)
 	return out.String(), err
 }

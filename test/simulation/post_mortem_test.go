@@ -37,8 +37,8 @@ func TestHistoryExplainsALostQuorumHoursLater(t *testing.T) {
 	w.waitFor("the cluster has recovered", func() bool { return isRecovered(w) })
 	w.clock.Step(3 * time.Hour)
 	w.runFor(time.Minute)
-	w.requireHistory(`Outage: the quorum is lost \(.*`+lost[0].Name+` [A-Z]\w+.*\); the cluster serves again`, "QuorumGone: .*cannot recover.*",
-		"Restore: from .* at revision .*; complete")
+	w.requireHistory(`Outage: the quorum is lost \(.*`+lost[0].Name+` [A-Z]\w+.*\); the cluster serves again`,
+		"QuorumGone: .*cannot recover.*", "Restore: from .* at revision .*; complete")
 }
 
 func TestHistoryHasReplacementsAndRolloutsButNoPause(t *testing.T) {

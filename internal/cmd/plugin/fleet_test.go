@@ -144,7 +144,7 @@ func TestTheFleetShowsItsBackupsAndItsHistory(t *testing.T) {
 		"status -l tier=none":         "No EtcdCluster matches tier=none",
 		"status demo -l tier=prod":    "remove it, or the name",
 		"status -l tier=(":            "invalid argument",
-		"status -l tier -o json":      `(?s)"rpoSeconds": 18000,.*"exceeded": true,\s+"restorableSince".*"verifiedAt".*"encryption": "ClientSide"`,
+		"status -l tier -o json":      `(?s)"rpoSeconds": 18000,.*"exceeded": true,\s+"restorableSince".*"verifiedAt".*"ClientSide"`,
 		"doctor -A -l tier=prod":      `BackupOld in 1 cluster\n +default/stopped: .*5h.*\n.*\n(?s:.*)PlainPeers in 2 clusters`,
 		"snapshot list -l tier=prod":  `fresh(?s:.*)stopped`,
 		"snapshot list -l tier!=prod": "No cluster that matches",

@@ -78,12 +78,11 @@ func listRequests(
 // readRequest returns nil unless the Secret still names the cluster. Secrets of the operator are ignored, even with that label.
 func readRequest(ctx context.Context, apiReader client.Reader, key, cluster client.ObjectKey) (*corev1.Secret, error) {
 	secret := &corev1.Secret{}
-	err := apiReader.Get(ctx, key, secret)
-	if client.IgnoreNotFound(err) != nil {
+	if err := apiReader.Get(ctx, key, secret); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("get Secret %s: %w", key, err)
 	}
 	requests := resource.RequestedCluster(secret) == cluster && secret.Labels[v1alpha2.LabelClusterUID] == ""
-	if err != nil || !requests || secret.DeletionTimestamp != nil {
+	if !requests || secret.DeletionTimestamp != nil {
 		return nil, nil
 	}
 	return secret, nil

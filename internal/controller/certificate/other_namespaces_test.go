@@ -19,7 +19,8 @@ import (
 func newClusterForShop(t *testing.T) *world {
 	t.Helper()
 	listed := []v1alpha2.Application{{Namespace: "shop", CommonName: "app"}, {Namespace: "bank", CommonName: "teller"}}
-	return newClusterWithApplication(t, v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{Applications: listed}}})
+	clients := &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{Applications: listed}}
+	return newClusterWithApplication(t, v1alpha2.EtcdClusterTLS{Client: clients})
 }
 
 // requestFrom creates a request in another namespace, and returns a function that reads its Secret.

@@ -34,7 +34,8 @@ func StartPrometheus(t testing.TB, dir string) (*Prometheus, error) {
 	if err := errors.Join(err, free.Close()); err != nil {
 		return nil, err
 	}
-	cmd := exec.CommandContext(t.Context(), filepath.Join(repository, "bin/tools/prometheus/bin/prometheus"), "--web.listen-address="+p.address)
+	program := filepath.Join(repository, "bin/tools/prometheus/bin/prometheus")
+	cmd := exec.CommandContext(t.Context(), program, "--web.listen-address="+p.address)
 	cmd.Dir = dir
 	cmd.Stderr = output
 	if err := cmd.Start(); err != nil {
