@@ -136,7 +136,7 @@ func TestAlertsUseExistingMetrics(t *testing.T) {
 		"controller_runtime_": func(name string) bool { return name == leaderMetric },
 		"etcd_":               etcdMetrics(t),
 	}
-	selectors := regexp.MustCompile(`by \([^)]*\)|{[^}]*}`)
+	selectors := regexp.MustCompile(`(by|on) \([^)]*\)|{[^}]*}`)
 	metric := regexp.MustCompile(`(etcd_operator_|controller_runtime_|etcd_)[a-z_]+`)
 	all := alerts(t, "podMonitor.members=true", "alerts.snapshotWithinHours=2", "alerts.certificateHoursLeft=1")
 	for name, expr := range all {
@@ -155,7 +155,9 @@ func TestAlertsUseExistingMetrics(t *testing.T) {
 		"EtcdCertificateExpires": "< 3600", "EtcdRolloutFailed": "== 1", "EtcdRolloutStuck": "", "EtcdSnapshotsFailing": ">= 2",
 		"EtcdSnapshotOverdue": "> 7200", "EtcdSnapshotNotVerified": "> 86400", "EtcdDatabaseNearlyFull": "> 0.9",
 	} {
-		if expr, found := all[name]; !found || !strings.HasSuffix(expr, end) {
+		expr, found := all[name]
+		condition, _, _ := strings.Cut(expr, "unless on")
+		if !found || !strings.HasSuffix(strings.TrimSpace(condition), end) {
 			t.Errorf("the alert %s should end in %q: %s", name, end, expr)
 		}
 	}
