@@ -17,12 +17,12 @@ spec:
     client: {auto: {}}
     peer: {auto: {}}
 
-# Users of etcd by name. If there are any, etcd requires authentication. Each needs a password, in quotes, or passwordSecretRef with the name
-# of a Secret that has the key "password". Example:
-# {app: {password: choose-a-long-one, permissions: [{prefix: /app/, access: ReadWrite}]}}
+# Users of etcd by name. If there are any, etcd requires authentication. Each has one of generatePassword: true, password (in quotes),
+# and passwordSecretRef with the name of a Secret that has the key "password". A user without any needs a client certificate. Example:
+# {app: {generatePassword: true, permissions: [{prefix: /app/, access: ReadWrite}]}}
 users: {}
-# Password of the user root, which the operator uses. With it, etcd requires authentication, even without other users. It is required if there
-# are users, unless spec.auth.rootCredentialsSecretRef names a Secret with it.
+# Password of the user root, which the operator uses. With it, etcd requires authentication, even without other users. Without it, root gets a
+# password that only the operator knows.
 rootPassword: ""
 
 # Client certificates by name, each in the Secret CLUSTER-client-NAME. They need spec.tls.client.auto. The common name is the etcd user,

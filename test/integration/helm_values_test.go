@@ -89,6 +89,23 @@ func TestTheExampleOfTheChartRequestsACertificateAndDefragments(t *testing.T) {
 	g.Expect(kept.Annotations).To(HaveKeyWithValue(v1alpha2.AnnotationCommonName, ""))
 }
 
+func TestAGeneratedPasswordOutlastsAnUpgradeOfTheRelease(t *testing.T) {
+	g, h := NewWithT(t), newHelm(t)
+	h.apply("generatePassword excludes password", "users: {app: {generatePassword: true, password: secret}}")
+	h.apply("", "users: {app: {generatePassword: true}}")
+	var request, kept corev1.Secret
+	key := client.ObjectKey{Namespace: h.namespace, Name: h.cluster("shop").Spec.Auth.Users[0].PasswordSecretRef.Name}
+	g.Expect(kube.Get(t.Context(), key, &request)).To(Succeed())
+	g.Expect(request.Annotations).To(HaveKeyWithValue(v1alpha2.AnnotationGeneratePassword, "true"))
+	g.Expect(request.Data).NotTo(HaveKey("password"))
+
+	request.Data["password"] = []byte("generated")
+	g.Expect(kube.Update(t.Context(), &request)).To(Succeed())
+	h.apply("", "{users: {app: {generatePassword: true}}, spec: {replicas: 5}}")
+	g.Expect(kube.Get(t.Context(), key, &kept)).To(Succeed())
+	g.Expect(kept.Data).To(Equal(request.Data))
+}
+
 // The default tag of the chart in a checkout is in no registry.
 func TestTheShardOfTheManualNamesItsImage(t *testing.T) {
 	g := NewWithT(t)

@@ -36,7 +36,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- end -}}
 {{- range $name, $user := $declared -}}
 {{- $secret := $user.passwordSecretRef -}}
-{{- if or $user.password $user.generatePassword -}}
+{{- if and $user.generatePassword (or $user.password $secret) -}}
+{{- fail (printf "users.%s.generatePassword excludes password and passwordSecretRef" $name) -}}
+{{- else if or $user.password $user.generatePassword -}}
 {{- $secret = dict "name" (include "etcd-cluster.userSecret" (dict "cluster" $cluster "user" $name)) -}}
 {{- end -}}
 {{- $granted := $user.roles | default list -}}
