@@ -87,3 +87,15 @@ func TestARecoveryThatFailsAtOnceHasAnEntry(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletedEtcdMembersAreNoPermanentLossAtOnce(t *testing.T) {
+	c := &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{
+		QuorumLoss: &v1alpha2.QuorumLossStatus{Since: metav1.NewTime(noon), Permanent: true},
+		Conditions: []metav1.Condition{{Type: v1alpha2.ConditionAvailable, Status: metav1.ConditionFalse, Reason: v1alpha2.ReasonQuorumLost}},
+	}}
+	for i, want := range []v1alpha2.HistoryKind{v1alpha2.HistoryOutage, v1alpha2.HistoryQuorumGone} {
+		if changed := reconcile(c, noon.Add(time.Duration(i)*time.Minute)); len(changed) != 1 || changed[0].Kind != want {
+			t.Errorf("after %d minutes, want only %s, got %+v", i, want, changed)
+		}
+	}
+}

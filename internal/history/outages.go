@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,8 +22,8 @@ var causes = map[string]string{
 	reasons.Recovering:           "the members are stopped for a restore",
 }
 
-// unexplained stands in for the reason of a member's failure until that is established.
-const unexplained = "unhealthy"
+// unexplained stands in for the reason of a member's failure until that is established. A survivor without a quorum has it too.
+const unexplained = "not serving"
 
 func (l *log) followOutage(before *v1alpha2.EtcdClusterStatus, c *v1alpha2.EtcdCluster) {
 	st := &c.Status
@@ -80,7 +81,9 @@ func addFailedMembers(outage *entry, members []v1alpha2.MemberSummary) {
 // followPermanentLoss adds an entry when "will recover" turns into "cannot recover", once in each outage.
 func (l *log) followPermanentLoss(outage entry, loss *v1alpha2.QuorumLossStatus) {
 	isSince := func(e *entry) bool { return !e.StartedAt.Before(&outage.StartedAt) }
-	if loss != nil && loss.Permanent && l.find(v1alpha2.HistoryQuorumGone, isSince) == nil {
+	// Without any member, the operator may be about to adopt their volumes.
+	isGone := loss != nil && loss.Permanent && (len(loss.Members) > 0 || l.now.Sub(loss.Since.Time) >= time.Minute)
+	if isGone && l.find(v1alpha2.HistoryQuorumGone, isSince) == nil {
 		l.end(l.begin(v1alpha2.HistoryQuorumGone, "", l.now, "the data of a majority is gone, so the cluster cannot recover by itself"), "")
 	}
 }

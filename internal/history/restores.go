@@ -48,7 +48,7 @@ func describeData(d *v1alpha2.RecoveryData) string {
 	case d.Complete:
 		return text + ", with every acknowledged write"
 	case d.WrittenAt != nil:
-		return text + ", with all writes until " + d.WrittenAt.UTC().Format(time.RFC3339)
+		return text + ", which may lack writes after " + d.WrittenAt.UTC().Format(time.DateTime) + " UTC"
 	}
 	return text
 }
