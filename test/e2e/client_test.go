@@ -83,7 +83,7 @@ func (c *cluster) tryPlugin(args ...string) (string, error) {
 		In: strings.NewReader(""), Out: &out, ErrOut: &out,
 		Clock: clock.RealClock{}, Getenv: func(string) string { return "" },
 	}))
-	end := slices.Index(slices.Concat(args, []string{"--"}), "--") // what follows is for etcdctl
+	end := slices.Index(slices.Concat(args, []string{"--"}), "--") // etcdctl gets the arguments after --
 	cmd.SetArgs(slices.Concat(args[:end], []string{"--kubeconfig=" + testbed.Kubeconfig(), "--namespace=" + c.namespace}, args[end:]))
 	err := cmd.ExecuteContext(c.ctx)
 	return out.String(), err

@@ -150,6 +150,8 @@ func TestTheFleetShowsItsBackupsAndItsHistory(t *testing.T) {
 		"snapshot list -l tier!=prod": "No cluster that matches",
 		"history stopped":             `90s +Outage +the quorum is lost \(stopped-a DataLost\); the cluster serves again\n$`,
 		"history -A":                  `default/stopped.*\n.*default/fresh`,
+		"history -l tier=none":        "No EtcdCluster matches",
+		"history -n typo":             `no EtcdCluster in namespace "typo"`,
 		"history demo":                "No outage",
 	} {
 		env := fleetWithBackups()

@@ -39,6 +39,8 @@ copy it.
 Clients of etcd's HTTP/JSON API, such as Patroni and APISIX, need --no-common-name: with authentication, that API rejects
 other certificates. Such a client authenticates with a password, and NAME only names the Secret.
 
+For an application in another namespace, list it in spec.tls.client.auto.applications, and create its Secret there.
+
 The command is idempotent: it reuses the existing Secret. The output contains no private key.`,
 		Example: `  kubectl etcd certificate demo shop
   kubectl etcd certificate demo shop --secret shop-etcd

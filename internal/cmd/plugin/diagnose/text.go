@@ -76,7 +76,7 @@ func (l ReportList) checkTexts(p ui.Page) (parts []string) {
 	}
 	var notes []string
 	noted := map[string][]string{}
-	clean := 0
+	affected := 0
 	for _, d := range l.Items {
 		for _, note := range d.Notes {
 			if noted[note] == nil {
@@ -84,46 +84,48 @@ func (l ReportList) checkTexts(p ui.Page) (parts []string) {
 			}
 			noted[note] = append(noted[note], l.nameOf(d))
 		}
-		if len(d.Findings) == 0 && !d.unreachable {
-			clean++
+		if len(d.Findings) > 0 {
+			affected++
 		}
 	}
 	for _, note := range notes {
 		parts = append(parts, p.Field("Note", nameList(noted[note])+": "+note, ui.Dim))
 	}
-	return append(parts, fmt.Sprintf("%s of %s have no finding.\n", ui.Number(clean), ui.Plural(len(l.Items), "cluster")))
+	return append(parts, fmt.Sprintf("Checked %s: %s with findings.\n", ui.Plural(len(l.Items), "cluster"), ui.Number(affected)))
 }
 
-// checkText has a line for each cluster, and the advice for the first one.
+// checkText has a line for each cluster. Advice follows the first cluster that needs it, and is not repeated with other names.
 func (l ReportList) checkText(p ui.Page, check doctor.Check) string {
 	var lines strings.Builder
-	var advice string
-	var names []string
+	found, isAdvised := 0, map[string]bool{}
 	for _, d := range l.Items {
 		i := slices.IndexFunc(d.Findings, func(f doctor.Finding) bool { return f.Check == check.Name })
 		if i < 0 {
 			continue
 		}
-		own := l.pageFor(p, d)
-		if len(names) == 0 {
-			advice = remediationText(own, d.Findings[i])
+		found++
+		if found > listedClusters {
+			continue
 		}
-		if len(names) < listedClusters {
-			lines.WriteString(own.Field("", l.nameOf(d)+": "+d.Findings[i].Evidence, ui.Plain))
+		f, own := d.Findings[i], l.pageFor(p, d)
+		lines.WriteString(own.Field("", l.nameOf(d)+": "+f.Evidence, ui.Plain))
+		if advice := withoutNames(f.Remediation, d); !isAdvised[advice] {
+			isAdvised[advice] = true
+			lines.WriteString(own.Field("", strings.ReplaceAll(f.Remediation, "`", ""), ui.Dim))
 		}
-		names = append(names, l.nameOf(d))
 	}
-	if len(names) == 0 {
+	if found == 0 {
 		return ""
 	}
-	if more := len(names) - listedClusters; more > 0 {
-		lines.WriteString(p.Field("", "and "+ui.Number(more)+" more (-o json)", ui.Dim))
+	if found > listedClusters {
+		lines.WriteString(p.Field("", "and "+ui.Number(found-listedClusters)+" more (-o json)", ui.Dim))
 	}
-	if len(names) > 1 {
-		lines.WriteString(p.Field("", "For "+names[0]+":", ui.Dim))
-	}
-	head := p.Field(string(check.Severity), check.Name+" in "+ui.Plural(len(names), "cluster"), severityPaints[check.Severity])
-	return head + lines.String() + advice
+	return p.Field(string(check.Severity), check.Name+" in "+ui.Plural(found, "cluster"), severityPaints[check.Severity]) + lines.String()
+}
+
+func withoutNames(advice string, d Report) string {
+	words := strings.FieldsFunc(advice, func(c rune) bool { return c == ' ' || c == '`' })
+	return strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == d.Name || word == d.Namespace }), " ")
 }
 
 func (l ReportList) nameOf(d Report) string {

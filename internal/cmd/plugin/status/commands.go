@@ -42,8 +42,9 @@ func statusCommand(s *cli.Session) *cobra.Command {
 		Long: `Show the state of a cluster: the live state of its members, and what the operator is doing and why. Without a name,
 list the clusters from their recorded status, worst first.
 
-RPO is the age of the newest point that can be restored. RISKS are the warnings of "kubectl etcd doctor". For an audit
-of backups, JSON and YAML also have the recovery window, the last test restore and the encryption.
+RPO is the age of the newest point that can be restored, with a "!" if that is more than the schedules have promised.
+RISKS counts the warnings of "kubectl etcd doctor". For an audit of backups, JSON and YAML also have the recovery
+window, the last test restore and the encryption.
 
 LAG is the number of Raft entries that a member has not applied yet, compared with the leader. "Expected" appears if the
 operator's rules give a different decision than the operator last reported. "kubectl etcd explain" shows the details.

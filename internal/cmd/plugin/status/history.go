@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
@@ -51,10 +50,21 @@ operator saw each change. It lacks what began and ended while no operator ran.`,
 			if v.All && len(args) > 0 {
 				return errNameWithAll
 			}
+			namespace, err := s.Namespace()
+			if err != nil {
+				return err
+			}
+			if v.All {
+				namespace = ""
+			}
 			return s.ShowOrWatch(cmd.Context(), func(ctx context.Context) (cli.Result, error) {
-				clusters, err := findClusters(ctx, s, args, &v)
+				clusters, err := findClusters(ctx, s, namespace, args, &v.Selector)
 				h := historyOf(clusters)
-				return cli.Result{Object: h, Text: func(p ui.Page) string { return h.text(p, s.Clock.Now(), len(args) == 0, v.All) }}, err
+				text := func(p ui.Page) string { return h.text(p, s.Clock.Now(), len(args) == 0, v.All) }
+				if len(clusters) == 0 {
+					text = func(ui.Page) string { return noClustersMessage(namespace, &v.Selector) }
+				}
+				return cli.Result{Object: h, Text: text}, err
 			}, v)
 		},
 	}
@@ -62,23 +72,17 @@ operator saw each change. It lacks what began and ended while no operator ran.`,
 	return cmd
 }
 
-func findClusters(ctx context.Context, s *cli.Session, args []string, v *cli.ListFlags) ([]v1alpha2.EtcdCluster, error) {
+func findClusters(ctx context.Context, s *cli.Session, namespace string, args []string, l *cli.Selector) ([]v1alpha2.EtcdCluster, error) {
 	kube, err := s.Kubernetes()
 	if err != nil {
 		return nil, err
 	}
-	var key client.ObjectKey
-	switch {
-	case len(args) > 0:
-		key, err = s.ClusterKey(args[0])
-	case !v.All:
-		key.Namespace, err = s.Namespace()
+	if len(args) == 0 {
+		return remote.ListClusters(ctx, kube, namespace, l)
 	}
+	key, err := s.ClusterKey(args[0])
 	if err != nil {
 		return nil, err
-	}
-	if key.Name == "" {
-		return remote.ListClusters(ctx, kube, key.Namespace, &v.Selector)
 	}
 	c, err := remote.GetCluster(ctx, kube, key)
 	if err != nil {

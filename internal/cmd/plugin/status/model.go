@@ -141,12 +141,15 @@ type Backup struct {
 	Exceeded bool `json:"exceeded"`
 	// RestorableSince is the oldest point that can be restored.
 	RestorableSince metav1.Time `json:"restorableSince,omitzero"`
+	// RestorableUntil is the newest one.
+	RestorableUntil metav1.Time `json:"restorableUntil"`
 	// VerifiedAt is when the newest snapshot with a successful test restore was saved.
 	VerifiedAt metav1.Time `json:"verifiedAt,omitzero"`
 	// Encryption is the weakest one among the snapshots and archives: None, ServerSide or ClientSide. A bucket's own default is unknown.
 	Encryption Encryption `json:"encryption,omitempty"`
-	// ActiveSchedules are the schedules that are not suspended.
-	ActiveSchedules []string `json:"activeSchedules,omitempty"`
+	// ActiveSchedules and SuspendedSchedules are the names of the schedules.
+	ActiveSchedules    []string `json:"activeSchedules,omitempty"`
+	SuspendedSchedules []string `json:"suspendedSchedules,omitempty"`
 }
 
 // Encryption is who encrypts a backup.

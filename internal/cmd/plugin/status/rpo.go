@@ -23,7 +23,10 @@ func backupOf(c *v1alpha2.EtcdCluster, now time.Time) *Backup {
 	if !rpo.IsKnown {
 		return nil
 	}
-	return &Backup{RPOSeconds: int64(rpo.Age.Seconds()), PromisedSeconds: int64(rpo.Promised.Seconds()), Exceeded: rpo.IsExceeded()}
+	return &Backup{
+		RPOSeconds: int64(rpo.Age.Seconds()), PromisedSeconds: int64(rpo.Promised.Seconds()), Exceeded: rpo.IsExceeded(),
+		RestorableUntil: metav1.NewTime(now.Add(-rpo.Age)),
+	}
 }
 
 // audit adds what only the EtcdSnapshots and the schedules know.
@@ -54,7 +57,9 @@ func (s *Cluster) audit(ctx context.Context, from client.Reader, c *v1alpha2.Etc
 		if archive := o.Status.Continuous; archive != nil && archive.RestorableSince != nil {
 			b.add(archive.RestorableSince.Time, encryptionOf(o.Spec.Destination, o.Spec.Destination.EncryptionSecretRef != nil))
 		}
-		if !o.Spec.Suspend {
+		if o.Spec.Suspend {
+			b.SuspendedSchedules = append(b.SuspendedSchedules, o.Name)
+		} else {
 			b.ActiveSchedules = append(b.ActiveSchedules, o.Name)
 		}
 	}
