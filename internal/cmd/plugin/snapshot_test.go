@@ -176,6 +176,13 @@ func TestDefaultLocationOfASnapshot(t *testing.T) {
 	}
 }
 
+func TestCreateSucceedsInTheSecondOfAScheduledSnapshot(t *testing.T) {
+	const taken = "demo-20261121-080000"
+	env := testEnv{state: demoState(1), objects: append(snapshotObjects(), snapshotObject(taken, 0, v1alpha2.SnapshotPending))}
+	contains(t, env.transcript(t, "snapshot create demo"), "will be stored at s3://backup/demo/"+taken+"-")
+	contains(t, env.transcript(t, "snapshot create demo --name "+taken), "already exists")
+}
+
 func TestCreateWaitsForTheSnapshot(t *testing.T) {
 	// inSteps plays the operator: before each poll of the command, it applies the next step to the EtcdSnapshot "now".
 	inSteps := func(steps ...func(*v1alpha2.EtcdSnapshot)) func(client.Client) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -95,7 +96,13 @@ func (c *createOptions) run(ctx context.Context) error {
 	if c.compress {
 		o.Spec.Compression = v1alpha2.CompressionZstd
 	}
-	if err := c.kube.Create(ctx, o); err != nil {
+	err = c.kube.Create(ctx, o)
+	if apierrors.IsAlreadyExists(err) && c.name == "" { // a schedule or another user has taken a snapshot in this second
+		o.GenerateName = o.Name + "-"
+		o.Name = ""
+		err = c.kube.Create(ctx, o)
+	}
+	if err != nil {
 		return fmt.Errorf("create EtcdSnapshot %s: %w", o.Name, err)
 	}
 	if c.DryRun {
