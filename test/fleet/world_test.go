@@ -22,6 +22,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -108,8 +109,13 @@ func (w *world) install() {
 // environment returns the variables that the chart gives the operator. Each can be overridden, for example with FLEET_GOMEMLIMIT.
 func (w *world) environment() []string {
 	env := []string{"KUBECONFIG=" + w.kubeconfig}
-	for _, v := range w.deployment.Spec.Template.Spec.Containers[0].Env {
-		env = append(env, v.Name+"="+cmp.Or(os.Getenv("FLEET_"+v.Name), v.Value))
+	pod := w.deployment.Spec.Template
+	fromPod := map[string]string{ // here the operator has no Pod to derive these from
+		"OPERATOR_IMAGE": pod.Spec.Containers[0].Image,
+		"OPERATOR_PODS":  w.deployment.Namespace + ":" + labels.FormatLabels(w.deployment.Spec.Selector.MatchLabels),
+	}
+	for _, v := range pod.Spec.Containers[0].Env {
+		env = append(env, v.Name+"="+cmp.Or(os.Getenv("FLEET_"+v.Name), fromPod[v.Name], v.Value))
 	}
 	return env
 }
