@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"sync/atomic"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -89,7 +90,7 @@ func readError(err error, c *callState) error {
 	case noLeaderErrors[errorText(err)]:
 		return fmt.Errorf("%w: %w", ErrNoLeader, err)
 	case !c.sent.Load() || codeOf(err) == codes.Unavailable:
-		return fmt.Errorf("%w: %w", ErrUnreachable, err)
+		return fmt.Errorf("%w: %w", ErrUnreachable, connectionError{err})
 	case codeOf(err) == codes.DeadlineExceeded: // the member's timer has fired before ours
 		return fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
 	}
@@ -107,7 +108,7 @@ func changeError(err error, c *callState) error {
 	case refusal != nil:
 		return fmt.Errorf("%w: %w", refusal, err)
 	case !c.sent.Load():
-		return fmt.Errorf("%w: %w", ErrUnreachable, err)
+		return fmt.Errorf("%w: %w", ErrUnreachable, connectionError{err})
 	}
 	switch codeOf(err) {
 	case codes.InvalidArgument, codes.FailedPrecondition, codes.NotFound, codes.PermissionDenied, codes.Unauthenticated, codes.Unimplemented:
@@ -118,6 +119,17 @@ func changeError(err error, c *callState) error {
 		return fmt.Errorf("%w: %w", ErrAmbiguous, err)
 	}
 }
+
+// connectionError prints the cause without the layers that gRPC puts around it: they would fill the status of a cluster in an outage.
+type connectionError struct{ error }
+
+var connectionLayers = regexp.MustCompile(`^connection error: desc = "(?:transport: )?(?:Error while dialing: )?(.*)"$`)
+
+func (e connectionError) Error() string {
+	return connectionLayers.ReplaceAllString(errorText(e.error), "$1")
+}
+
+func (e connectionError) Unwrap() error { return e.error }
 
 func errorText(err error) string {
 	if err == nil {

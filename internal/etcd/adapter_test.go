@@ -205,6 +205,15 @@ func wantSentinel(t *testing.T, what string, err, sentinel, response error) {
 	}
 }
 
+func TestARefusedConnectionNamesOnlyItsCause(t *testing.T) {
+	address := etcdtest.FreeAddress(t)
+	err := connect(t, etcd.Target{Endpoint: "http://" + address}).Read(within(t, patience))
+	want := "member cannot be reached: dial tcp " + address + ": connect: connection refused"
+	if err == nil || !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
 // A change is ambiguous if it may or may not have taken effect. In each case, dial sets up the failure, and limit is the timeout of the
 // call. giveUp cancels the call, so that a case need not wait for that timeout.
 func TestAdapterCallsAChangeAmbiguousOnlyIfItWasSent(t *testing.T) {
