@@ -1,10 +1,16 @@
 package plugin
 
 import (
+	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 )
 
 // commandGroups are the sections of the help.
@@ -43,7 +49,9 @@ If a permission is missing, the plugin shows the operator's last recorded status
 Services and PDBs. Without permission to read them, it assumes that they are correct.`
 
 // organizeHelp groups the commands. It moves the global flags and the permissions to help topics, like "kubectl options".
-func organizeHelp(root *cobra.Command) {
+// width is that of the terminal, or 0.
+func organizeHelp(root *cobra.Command, width int) {
+	width = min(cmp.Or(width, helpWidth), helpWidth)
 	for _, group := range commandGroups {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title + ":"})
 		for _, cmd := range root.Commands() {
@@ -52,13 +60,49 @@ func organizeHelp(root *cobra.Command) {
 			}
 		}
 	}
-	globalFlags := root.PersistentFlags().FlagUsagesWrapped(120)
+	globalFlags := root.PersistentFlags().FlagUsagesWrapped(width)
 	root.AddCommand(
 		&cobra.Command{Use: "options", Short: "Flags of all commands, such as --namespace", Long: optionsHelp + "\n\n" + globalFlags},
 		&cobra.Command{Use: "permissions", Short: "RBAC permissions that the plugin needs", Long: permissionsHelp},
 	)
 	root.SetUsageTemplate(strings.NewReplacer(
-		".LocalFlags.FlagUsages", ".LocalNonPersistentFlags.FlagUsagesWrapped 120",
+		".LocalFlags.FlagUsages", ".LocalNonPersistentFlags.FlagUsagesWrapped "+strconv.Itoa(width),
 		"Global Flags:\n{{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}", `Use "kubectl etcd options" for the flags of all commands.`,
 	).Replace(root.UsageTemplate()))
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		text := cmp.Or(cmd.Long, cmd.Short) + "\n"
+		if !cmd.IsAdditionalHelpTopicCommand() {
+			text += "\n" + cmd.UsageString()
+		}
+		_, _ = fmt.Fprint(cmd.OutOrStdout(), fitHelp(text, width))
+	})
+}
+
+// helpWidth is the width for which the texts of the help are written.
+const helpWidth = 120
+
+// helpColumn matches a line up to its last column.
+var helpColumn = regexp.MustCompile(`^ +(.*  )?`)
+
+// fitHelp wraps the help for a narrower terminal. Examples stay whole, so that they can be copied.
+func fitHelp(text string, width int) string {
+	if width == helpWidth {
+		return text
+	}
+	var out []string
+	for lines := strings.Split(text, "\n"); len(lines) > 0; {
+		line := lines[0]
+		lines = lines[1:]
+		head := helpColumn.FindString(line)
+		if ui.Width(line) <= width || strings.HasPrefix(strings.TrimSpace(line), "kubectl ") {
+			out = append(out, line)
+			continue
+		}
+		for head == "" && len(lines) > 0 && lines[0] != "" && lines[0][0] != ' ' { // the rest of the paragraph
+			line += " " + lines[0]
+			lines = lines[1:]
+		}
+		out = append(out, head+strings.Join(ui.Wrap(line[len(head):], width-len(head)), "\n"+strings.Repeat(" ", len(head))))
+	}
+	return strings.Join(out, "\n")
 }

@@ -1,8 +1,11 @@
 package plugin
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 )
@@ -38,4 +41,24 @@ func TestGlobalFlagsAndPermissionsHaveTheirOwnHelp(t *testing.T) {
 			t.Errorf("%s: want %q without %q, got %v:\n%s", tc.args, tc.has, tc.lacks, err, help)
 		}
 	}
+}
+
+func TestHelpFitsANarrowTerminalAndLosesNoWord(t *testing.T) {
+	const width = 80
+	var check func(cmd *cobra.Command)
+	check = func(cmd *cobra.Command) {
+		fitted := fitHelp(cmd.Long, width)
+		if !slices.Equal(strings.Fields(fitted), strings.Fields(cmd.Long)) {
+			t.Errorf("the help of %s has other words:\n%s", cmd.Name(), fitted)
+		}
+		for line := range strings.SplitSeq(fitted, "\n") {
+			if len(line) > width && !strings.HasPrefix(strings.TrimSpace(line), "kubectl ") {
+				t.Errorf("the help of %s has a long line: %s", cmd.Name(), line)
+			}
+		}
+		for _, child := range cmd.Commands() {
+			check(child)
+		}
+	}
+	check(Command(cli.NewSession(cli.Environment{})))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/maintain"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/restore"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/upgrade"
 	"github.com/cozystack/etcd-operator/internal/version"
 )
@@ -48,7 +49,8 @@ The argument is the name of a cluster, not of a Pod: NAME or etcdcluster/NAME.`,
 	acceptSpellings(root)
 	addUsageToArgs(root)
 	addScope(s, root)
-	organizeHelp(root)
+	width, _, _ := ui.TerminalSize(s.Out)
+	organizeHelp(root, width)
 	return root
 }
 
