@@ -60,6 +60,20 @@ func votersAt(places ...string) (ms []Member) {
 	return ms
 }
 
+// No move takes a spare off its node, so a PDB that counts it would block the drain forever.
+func TestAReadySpareOnACordonedNodeCanBeEvicted(t *testing.T) {
+	c := Cluster{Want: 3, MoveOnDrain: true, Members: votersAt("n1", "n2", "n3")}
+	for i := range c.Members {
+		c.Members[i].Cordoned = No
+	}
+	for isReady, want := range map[bool]bool{false: true, true: false} {
+		c.Spare.Members = []Member{{Name: "spare", Cordoned: Yes, Ready: isReady}}
+		if got := HoldsEvictions(c); got != want {
+			t.Errorf("the spare is ready: %t; evictions are held: %t, want %t", isReady, got, want)
+		}
+	}
+}
+
 func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 	for claim, tc := range map[string]struct {
 		members      []Member
