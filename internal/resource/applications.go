@@ -44,10 +44,10 @@ func ApplicationRefusal(c *v1alpha2.EtcdCluster, secret metav1.Object) string {
 	case wanted.Namespace == c.Namespace:
 		return ""
 	case !slices.Contains(Applications(c), wanted) || wanted.CommonName == RootUser:
-		return "no such EtcdCluster lists this namespace and common name in spec.tls.client.auto.applications: check that list, " +
-			"the labels client-certificate-of and cluster-namespace, and the annotation common-name"
+		return "the EtcdCluster does not exist, or does not list this namespace and common name: check its " +
+			"spec.tls.client.auto.applications, and this Secret's labels and annotation common-name"
 	case (auth.Enabled || c.Status.AuthEnabled) && !isDeclared:
-		return "the cluster has authentication, and spec.auth.users has no user with this common name"
+		return "the cluster has authentication, but no user with this common name: add one to spec.auth.users"
 	}
 	return ""
 }
