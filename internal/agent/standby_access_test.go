@@ -71,7 +71,7 @@ func TestAStandbyWithoutTLSDoesNotStartWithAuthentication(t *testing.T) {
 
 func TestAStandbyKnowsTheSpecOfItsPrimary(t *testing.T) {
 	g, p := NewWithT(t), newPointTest(t)
-	p.primary.SetVersion("3.6.16") // all that an older operator records
+	p.primary.SetVersion("3.6.16") // a stored archive may record nothing else
 	p.primary.Snapshot()
 	s := standbyOf(p)
 	g.Expect(s.reaches(4, "").Primary.Spec.Version).To(Equal("3.6.16"))

@@ -44,7 +44,7 @@ func caExpires(s *Subject) string {
 	finding, on := s.firstExpiry("a trusted CA", 30*day, func(p plane) (*metav1.Time, time.Duration) {
 		return p.status.RootsNotAfter, p.renewCA
 	})
-	if finding != "" && on.status.ExpiringCA != "" { // older operators do not name it
+	if finding != "" && on.status.ExpiringCA != "" {
 		finding += ": " + on.status.ExpiringCA
 	}
 	return finding

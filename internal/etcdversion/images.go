@@ -67,7 +67,7 @@ var referenceForm = regexp.MustCompile(`^(([A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-
 	`:v[0-9.]+(@sha256:[0-9a-f]{64}|@sha512:[0-9a-f]{128})?$`)
 
 // ParseImages reads entries of the form VERSION=REFERENCE, separated by commas.
-// The tag must be exactly "v" and the version, because all releases of the operator read a Pod's version from it.
+// The tag must be exactly "v" and the version, because the operator reads a Pod's version from it.
 func ParseImages(list string) (Images, error) {
 	images := Images{}
 	for entry := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {

@@ -27,7 +27,7 @@ func (s *State) buildClients(m *Member, now time.Time) (c plan.ClientTraffic) {
 }
 
 // clientService returns the desired client Service. It excludes members with spec.withoutClients only if all other Pods have the label that
-// the narrower selector needs. A Pod of an older operator version gets that label late, or never if a policy rejects it.
+// the narrower selector needs. A Pod that was created without that label gets it late, or never if a policy rejects it.
 func (s *State) clientService() *corev1.Service {
 	service := resource.ClientService(s.Cluster)
 	isWithheld := func(m *Member) bool { return m.Object.Spec.WithoutClients != nil && m.Object.Spec.Removal == nil }

@@ -9,8 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// PasswordRemarkSuffix ends each remark in the condition AuthReady about a password with a line break or a byte order mark. Earlier
-// operators write it too.
+// PasswordRemarkSuffix ends each remark in the condition AuthReady about a password with a line break or a byte order mark.
 const PasswordRemarkSuffix = ", which clients have to send too"
 
 // PasswordRemarks returns those remarks, or "". It needs no access to Secrets.

@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// defaultRevisionBump is the API's default, for objects that were created before the API had one. A custom bump is used as it is.
+// defaultRevisionBump is the API's default, for stored objects without revisionBump. A custom bump is used as it is.
 // With the default, the restore starts at a revision that is derived from the clock. The default must not change: spec.bootstrap is
 // immutable, so reapplying an existing manifest would fail.
 const defaultRevisionBump = 1_000_000_000

@@ -106,7 +106,7 @@ var compatibilityInvariants = []Invariant{
 		func(c Cluster, _ Member) string { return c.Join.ForbiddenReason }),
 }
 
-// stageOwnInvariants apply in the stage Own, both to stopping and to removing an external member. In invariant names, which are released,
+// stageOwnInvariants apply in the stage Own, both to stopping and to removing an external member. In the names of invariants,
 // "Ours" means the managed members.
 var stageOwnInvariants = []Invariant{
 	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},

@@ -7,8 +7,8 @@ type stage struct {
 	doc   string
 }
 
-// stages and their rules are tried in order, so the order sets their priority. rule.go explains the fields. Rule names are released and
-// cannot change. Where a name is obscure, its doc begins with the meaning.
+// stages and their rules are tried in order, so the order sets their priority. rule.go explains the fields. Events show the names
+// of rules, so they stay. Where a name is obscure, its doc begins with the meaning.
 var stages = []stage{
 	{"Form the cluster", formingRules,
 		"The cluster gets its identity and its first members: by bootstrap, restore, legacy adoption or recovery."},

@@ -93,8 +93,8 @@ func (c Cluster) willOutgrow(quota int64) bool {
 	return c.History.LargestQuota > quota && (volumesWillGrow || volumesHaveGrown)
 }
 
-// hasMark reports whether a mark is set. A planned compaction without UsedAtMark is not a mark: it was planned for a NOSPACE alarm, or an
-// older CRD pruned the field.
+// hasMark reports whether a mark is set. A planned compaction without UsedAtMark is not a mark: it was planned for a NOSPACE alarm, or the
+// installed CRD lacks the field.
 func (h History) hasMark() bool { return h.PlannedRevision > 0 && !h.Compacted && h.UsedAtMark > 0 }
 
 // NextMark decides whether to set, keep or drop the mark. This is not a Step, so that the cluster stays ready. During an alarm,

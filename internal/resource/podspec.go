@@ -156,7 +156,7 @@ func aliveProbe(m *v1alpha2.EtcdMember, period, timeout, failures int32) *corev1
 }
 
 // NeedsLongerProbe reports whether the liveness probe of a running Pod gives too little time to defragment inUse bytes, and a new Pod
-// of m would get more. Pods that older operator versions created allow two minutes, whatever their quota.
+// of m would get more. A running Pod may allow only two minutes, whatever its quota.
 func NeedsLongerProbe(m *v1alpha2.EtcdMember, pod *corev1.Pod, inUse int64) bool {
 	if m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory { // a restart would lose its data
 		return false

@@ -51,7 +51,7 @@ func ContainerRestartRequest(pod *corev1.Pod) (deadline time.Time, isWithdrawn b
 	return deadline, isWithdrawn
 }
 
-// IsRequestedExit reports whether a container exited because of RequestContainerRestart. Released launchers mark that only in the message.
+// IsRequestedExit reports whether a container exited because of RequestContainerRestart. The launcher marks that only in the message.
 func IsRequestedExit(end *corev1.ContainerStateTerminated) bool {
 	return end.ExitCode == 0 && strings.HasPrefix(end.Message, restartMessage)
 }

@@ -15,7 +15,7 @@ import (
 type SnapshotOrigin struct {
 	UID types.UID `json:"uid"`
 	URI string    `json:"uri"`
-	// Namespace is empty in the annotations of older operator versions.
+	// Namespace may be empty in a stored annotation.
 	Namespace string `json:"namespace,omitempty"`
 	// The other fields are set once the snapshot is complete.
 	StartedAt   *metav1.Time              `json:"startedAt,omitempty"`

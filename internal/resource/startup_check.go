@@ -51,7 +51,7 @@ func StartupCheckHash(c *v1alpha2.EtcdCluster) string {
 	return digest(string(settings), 16)
 }
 
-// hashedDirectly are the settings that StartupCheckHash lists itself, in a released format. All others are called extras.
+// hashedDirectly are the settings that StartupCheckHash lists itself, as stored hashes require. All others are called extras.
 var hashedDirectly = []string{
 	"version", "options", "imagePullSecrets", "affinity", "resources", RestartedAtField, "tolerations", "priorityClassName",
 }

@@ -55,7 +55,7 @@ func TestValuesOfTheChartDropClientCertificatesOnlyOnRequest(t *testing.T) {
 		h.apply("", "spec: {tls: {client: {"+operator+"}}}")
 		h.apply(refusal, "spec: {"+open+"}")
 		h.apply("", "spec: {exposeWithoutAuthentication: false, "+open+"}")
-		h.apply("", "spec: {"+open+"}") // as a release of an earlier chart
+		h.apply("", "spec: {"+open+"}") // a stored cluster that the chart would refuse to create
 	}
 }
 

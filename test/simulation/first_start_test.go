@@ -120,7 +120,7 @@ func TestAuthenticationMayChangeWhileAClusterForms(t *testing.T) {
 	}
 }
 
-// The first member has no authentication if the spec got it later, or if an earlier release of the operator created that member.
+// The first member has no authentication if the spec got it later, or if its stored EtcdMember does not ask for it.
 func TestInitialMembersFollowAFirstOneWithoutAuthentication(t *testing.T) {
 	h := newWithAuth(t, 3, threeMembers)
 	h.change(func(s *v1alpha2.EtcdClusterSpec) { s.Auth.Enabled = false })

@@ -36,7 +36,7 @@ func TestAFullDatabaseIsCompactedWithEverySetting(t *testing.T) {
 	}
 }
 
-// Pods of an earlier operator keep five log files, which take the room for the copy.
+// A running Pod may keep five WAL files, which take the room for the copy.
 func TestAFullMemberWithALongLogRestartsOnceAndIsDefragmented(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")

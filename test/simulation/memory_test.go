@@ -51,7 +51,7 @@ func TestSettingsChangeBeforeAMemberInMemoryStarts(t *testing.T) {
 	}
 }
 
-// Earlier versions of the operator could leave a member in memory with settings that its Pod never got. These must not be recorded as the
+// The stored EtcdMember of an in-memory member may have settings that its Pod never got. These must not be recorded as the
 // ones to roll back to.
 func TestSettingsThatNeverRanInMemoryAreRolledBack(t *testing.T) {
 	w := newWorld(t, 1)

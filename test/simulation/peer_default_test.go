@@ -26,7 +26,7 @@ func (w *world) choosePlaintext(o client.Object) {
 	}
 }
 
-// forgetPeerDefault gives the cluster the spec and the status of one that an older operator has created.
+// forgetPeerDefault gives the cluster the spec and the status of one that was created without TLS between members.
 func (w *world) forgetPeerDefault() {
 	w.change(func(s *clusterSpec) {
 		if s.TLS != nil && *s.TLS == *noTLS() {

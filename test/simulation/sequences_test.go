@@ -143,8 +143,8 @@ func TestLearnerWithoutAVolumeDoesNotBlockReplacements(t *testing.T) {
 	w.verify()
 }
 
-// A grant is the permission to start once on an empty volume. Earlier operators did not record grants, and treated a missing record as an
-// unused grant. So a member that had not started before the upgrade of the operator may still start.
+// A grant is the permission to start once on an empty volume. A stored EtcdMember may have no record of its grant, which then counts
+// as unused. So a member that had not started before the upgrade of the operator may still start.
 func TestMembersCanStillStartAfterAnOperatorUpgrade(t *testing.T) {
 	w := newWorld(t, 1)
 	rejected := ""

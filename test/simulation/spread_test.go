@@ -33,7 +33,7 @@ func TestNewClusterWithANodeAffinitySpreadsItsMembers(t *testing.T) {
 	w.growAndExpectSpreading(true)
 }
 
-// An earlier operator has recorded the token, but nothing about spreading.
+// The stored status has the token, but nothing about spreading.
 func TestEarlierClusterWithANodeAffinityKeepsItsPods(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1)

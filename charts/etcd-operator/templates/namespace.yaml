@@ -14,10 +14,10 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 {{- else if .Release.IsUpgrade }}
 {{- /* Refuses an upgrade that would delete the Namespace. Helm deletes it if the last revision contained it and it lacks the annotation
-helm.sh/resource-policy=keep, because an earlier version of this chart or --create-namespace created it. */}}
+helm.sh/resource-policy=keep, because a stored revision of the release or --create-namespace created it. */}}
 {{- $deployment := include "etcd-operator.name" . | lookup "apps/v1" "Deployment" .Release.Namespace }}
 {{- $created := dig "metadata" "annotations" "etcd-operator.cozystack.io/creates-namespace" "" $deployment }}
-{{- /* Deployments of earlier versions lack the annotation creates-namespace. If their first installation failed, the Namespace may be
+{{- /* A stored Deployment may lack the annotation creates-namespace. If its first installation failed, the Namespace may be
 part of the release although none of its annotations says so. */}}
 {{- if toJson $deployment | regexMatch `"args":\["manager"|"/manager"` }}
 {{- $first := printf "sh.helm.release.v1.%s.v1" .Release.Name | lookup "v1" "Secret" .Release.Namespace }}

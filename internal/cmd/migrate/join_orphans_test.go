@@ -35,7 +35,7 @@ func TestTheServicesOfAnOrphanedStatefulSetAreStillItsOwn(t *testing.T) {
 	}
 }
 
-// An earlier release has annotated no Service.
+// A join in progress may have no annotated Service.
 func TestFinishAsksAboutAServiceThatNothingVouchesFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newJoinWorld(t, withoutDNSWait, toStore)

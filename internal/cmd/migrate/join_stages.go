@@ -171,7 +171,7 @@ func (j *joiner) updateRecord(ctx context.Context) error {
 	return patchObject(ctx, j.api, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
 		if o.Spec.Join != nil && o.Spec.Join.Stage == v1alpha2.JoinLearn {
 			metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotationJoin, string(text))
-			j.keepSignedTokens(&o.Spec) // in case an older etcd-migrate began the join
+			j.keepSignedTokens(&o.Spec) // the stored spec of a join in progress may lack the setting
 		}
 	})
 }

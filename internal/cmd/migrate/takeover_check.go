@@ -58,8 +58,8 @@ func check(s *Source, statuses map[string]probeResult, force bool) (reasons []st
 	return reasons
 }
 
-// runningVersion returns the version of etcd in the first Pod. It falls back to the tag of the image, because older
-// versions of this program did not store s.Running in the Secret of a migration. They accepted only images whose tag is the version.
+// runningVersion returns the version of etcd in the first Pod. The stored Secret of a migration may lack s.Running. The tag of the
+// image is then the version.
 func (s *Source) runningVersion() string {
 	if len(s.Pods) == 0 {
 		return ""

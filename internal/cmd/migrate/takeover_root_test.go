@@ -44,7 +44,7 @@ func TestAuthenticationIsOnAfterUndo(t *testing.T) {
 
 // After the migration, a user turns authentication off with spec.auth.enabled. --undo deletes the EtcdCluster, and is interrupted
 // after each of its writes in turn. The annotation annotationRootDone on the Secret of the migration records that root has its
-// password. Earlier versions did not write it, so the test runs with and without it.
+// password. A stored Secret may lack it, so the test runs with and without it.
 func TestAuthenticationThatWasTurnedOffStaysOffAfterAnInterruptedUndo(t *testing.T) {
 	for _, isRecorded := range []bool{true, false} {
 		for writes := 0; ; writes++ {

@@ -45,7 +45,7 @@ func (m *migration) annotate(ctx context.Context, annotation, value string) erro
 	return patchObject(ctx, m, secret, func(o *corev1.Secret) { metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotation, value) })
 }
 
-// Annotations of the Secret that record what was done. Secrets written by older versions of etcd-migrate lack them.
+// Annotations of the Secret that record what was done. A stored Secret may lack them although the step is done.
 const (
 	annotationRootDone         = "etcd-operator.cozystack.io/migration-root-done" // root has its password
 	annotationHandedToOperator = "etcd-operator.cozystack.io/migration-released"  // this operator may take the cluster over

@@ -24,7 +24,7 @@ func restoredManifest(t *testing.T, st testEnv, flags string) (*v1alpha2.EtcdClu
 	return c, out
 }
 
-// openEnv has a cluster without TLS that an earlier operator created.
+// openEnv has a cluster without TLS, and without the default NetworkPolicy.
 func openEnv(change func(*v1alpha2.EtcdSnapshot)) testEnv {
 	st := restoreEnv(change)
 	st.state.Cluster.Spec.TLS, st.state.Cluster.Spec.Auth = nil, nil

@@ -100,7 +100,7 @@ func TestTheOlderSpecIsAppliedOnRequest(t *testing.T) {
 	w.expectLogin("gone", "other-secret", nil)
 }
 
-// Pods of older operators read this text.
+// Running standby Pods read this text, so its form must stay.
 func TestAStandbyGetsTheDeclaredAccess(t *testing.T) {
 	w := restoredWorld(t)
 	w.changeSpec(func(s *v1alpha2.EtcdClusterSpec) { s.Standby = true })

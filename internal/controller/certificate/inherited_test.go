@@ -103,7 +103,7 @@ func TestInheritedMembersAreNotCutOffWhenTheCAChanges(t *testing.T) {
 	mustTrustInSecrets(t, w)
 }
 
-// An earlier release wrote status.tls for clusters of version 0.5 without giving certificates to their members. The stages in
+// A cluster of version 0.5 may have a stored status.tls although its members were given no certificates. The stages in
 // such a status say that TLS is ready. After one reconcile, HasReachedTLSStage must be false: the members still have no Secrets of their
 // own.
 func TestRecordedTLSStageDoesNotAllowRestartsWithoutCertificates(t *testing.T) {

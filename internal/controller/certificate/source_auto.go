@@ -159,7 +159,7 @@ func (a *caSecret) maintainSecret(p *plane) *step {
 	secret.Data = a.plainData()
 	description := "publish CAs " + p.decision.Bundle.Short() + " in Secret " + secret.Name
 	secret.Data[pki.BundleEntry] = p.clientBundle().PEM()
-	secret.Data[pki.PrivateKeyEntry] = pki.TraditionalKey(secret.Data[pki.PrivateKeyEntry]) // earlier releases wrote PKCS #8
+	secret.Data[pki.PrivateKeyEntry] = pki.TraditionalKey(secret.Data[pki.PrivateKeyEntry]) // a stored key may be PKCS #8
 	_, hasFormer := secret.Data[formerChain]
 	if hasFormer && (a.former == nil || p.isRetired(pki.Fingerprint(a.former.Certificate()))) {
 		delete(secret.Data, formerChain)

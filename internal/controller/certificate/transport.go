@@ -24,7 +24,7 @@ func (p *plane) transportState() trust.Transport {
 		Restoring: resource.IsFirstBootstrap(p.cluster) && resource.IsRestored(p.cluster),
 	}
 	if p.isPreparingAdoption() && t.Now != trust.StageSelfSigned {
-		t.Now = trust.StagePlain // an older operator version recorded a stage without giving certificates to the members
+		t.Now = trust.StagePlain // the stored status may have a stage although the members have no certificates
 	}
 	for _, m := range p.members {
 		if resource.IsUnstarted(p.cluster, m.object) { // it has no connections, so it goes straight to the final stage

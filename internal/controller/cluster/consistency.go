@@ -18,7 +18,7 @@ import (
 const requestLifetime = time.Hour
 
 // setConsistency sets status.copiedFrom and the condition ComparisonRequested. The condition's time says when the comparison was requested,
-// which starts a timeout. It is not a status field, because an older CRD would prune a new field.
+// which starts a timeout.
 func setConsistency(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now time.Time) {
 	st.CopiedFrom = s.CopiedFrom()
 	request := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionComparisonRequested)

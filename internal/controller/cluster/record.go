@@ -114,7 +114,7 @@ func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step p
 		keepPeerTLS(s, st) // with the ID, the stage of TLS can change again
 		r.recallDefaultPolicy(s, st)
 		st.RestoredFrom, st.Ancestors = s.RestoredFrom()
-		if st.Promotion == nil && s.WasStandby() { // the status was lost, or an older operator version began the promotion
+		if st.Promotion == nil && s.WasStandby() { // the status was lost, or the promotion began without a record
 			st.Promotion = &v1alpha2.PromotionStatus{Time: metav1.NewTime(r.Now()), KeepsAccess: true}
 		}
 	})

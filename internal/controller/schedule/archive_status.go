@@ -73,7 +73,7 @@ func (s *scheduleState) neededKeys() (keys []string) {
 	if complete := s.plan.Completed(); len(complete) > 0 {
 		keys = slices.Clone(s.snapshots[complete[len(complete)-1].Name].Status.PrefixKeys)
 	}
-	if len(keys) == 0 { // no snapshot has listed the prefix yet, for example because an older operator version took them
+	if len(keys) == 0 { // no snapshot is complete, or the newest has no status.prefixKeys
 		keys = slices.Clone(s.reader.Keys)
 	}
 	for _, snapshot := range s.snapshots {

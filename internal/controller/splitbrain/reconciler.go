@@ -61,7 +61,7 @@ func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 		return isCluster && c.Status.Promotion != nil
 	})
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("lookout"). // the released name of this controller
+		Named("lookout"). // a label of its metrics
 		For(&v1alpha2.EtcdCluster{}, builder.WithPredicates(promoted)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 }

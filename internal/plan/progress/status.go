@@ -20,7 +20,7 @@ const (
 	Stalled
 )
 
-// String returns the name of a status as "kubectl etcd explain" has printed it since the first release.
+// String returns the name of a status as "kubectl etcd explain" prints it.
 func (s Status) String() string {
 	return [...]string{"fulfilled", "working", "waiting", "stuck"}[s]
 }

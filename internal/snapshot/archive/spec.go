@@ -97,7 +97,7 @@ type RecordedSpec struct {
 }
 
 // NewestSpec returns the latest spec of a timeline, and skips the download if known is still current. It also considers base records,
-// because older operator versions store the spec only there.
+// because a stored archive may have the spec only there.
 func (a Archive) NewestSpec(ctx context.Context, o TimelineSummary, known RecordedSpec) (RecordedSpec, error) {
 	all, err := listVisible(ctx, a.Folder, store.Listing{Prefix: specFolder(o.ID)}, parseSpec)
 	if err != nil {

@@ -93,7 +93,7 @@ type ArchiverState struct {
 	CaughtUp bool `json:"caughtUp,omitempty"`
 	// SpooledBytes is the size of the segments queued for upload.
 	SpooledBytes int64 `json:"spooledBytes,omitempty"`
-	// Surveyed means that Since and Gaps come from a listing of the store. Older archiver versions leave it unset.
+	// Surveyed means that Since and Gaps come from a listing of the store.
 	Surveyed bool `json:"surveyed,omitempty"`
 	// Since is the earliest restorable time; Gaps lists the exceptions. It is zero if nothing is restorable.
 	Since time.Time `json:"since,omitzero"`

@@ -30,7 +30,7 @@ type StandbyState struct {
 	Lag     time.Duration          `json:"lag"`               // time since the standby was last caught up with a live archive
 	Problem string                 `json:"problem,omitempty"`
 	Listed  bool                   `json:"listed,omitempty"`  // the last listing of the store succeeded
-	Primary *Primary               `json:"primary,omitempty"` // nil without data, and from older agents
+	Primary *Primary               `json:"primary,omitempty"` // nil without data; a running Pod may never report it
 }
 
 // Primary is what the archive tells a standby about its primary.

@@ -158,8 +158,8 @@ const (
 	ProgressPort = 8080
 	// UploadPath is the path on the same port to which a user sends a snapshot: PUT /snapshot.
 	UploadPath = "/snapshot"
-	// StepWaiting is the step of a SnapshotProgress while Fetch waits for a user to send the snapshot. Agents of older operator versions leave
-	// the step empty.
+	// StepWaiting is the step of a SnapshotProgress while Fetch waits for a user to send the snapshot. A Pod that is already running
+	// may report an empty step instead.
 	StepWaiting = "Waiting"
 	// TerminationPath is the file into which the agent writes its Report.
 	TerminationPath = "/dev/termination-log"

@@ -1,4 +1,4 @@
-// Command crd-compat rewrites the CustomResourceDefinitions of controller-gen, so that objects of earlier releases keep working.
+// Command crd-compat rewrites the CustomResourceDefinitions of controller-gen, so that stored objects stay valid.
 // Markers cannot express these changes, or would have to repeat them for each rule. It also tidies the descriptions.
 package main
 

@@ -93,8 +93,8 @@ func (r *runner) healthyPod(o *remote.Observation) (*corev1.Pod, error) {
 	return nil, fmt.Errorf("no member of %[1]s is healthy: see kubectl etcd status %[1]s", o.Cluster.Name)
 }
 
-// quotedPasswordFlag tells the launcher, which wraps etcdctl, that the password is a Go string literal. Older launchers pass the flag
-// on, and etcdctl refuses it. So it is used only for passwords that need it.
+// quotedPasswordFlag tells the launcher, which wraps etcdctl, that the password is a Go string literal. A running Pod may have a
+// launcher that passes the flag on, and etcdctl refuses it. So it is used only for passwords that need it.
 const quotedPasswordFlag = "--quoted-password"
 
 // login adds --user to the arguments of etcdctl, and returns the password, which etcdctl reads as the first line of its input. It changes

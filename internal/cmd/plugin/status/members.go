@@ -138,7 +138,7 @@ func MemberRole(p plan.Member, o *remote.Observation) string {
 }
 
 // memberState describes a member in one or two words. A planned change, such as a removal, takes precedence over a
-// failure. Scripts compare these words, so they stay as they were released; tables show clearer ones (stateTexts).
+// failure. Scripts compare these words, so they must not change; tables show clearer ones (stateTexts).
 func memberState(p plan.Member, from *observe.Member, quorumServes bool) string {
 	switch {
 	case p.RemovalConfirmed():

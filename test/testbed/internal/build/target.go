@@ -31,7 +31,7 @@ const DefaultEtcd = "3.6.16"
 // NewestEtcd is the version of the control plane's etcd. The examples use it too, so a first run compiles only one etcd.
 const NewestEtcd = "3.7.5"
 
-// otherPatches are the patches before and after DefaultEtcd, and the default of older operators. Few tests need them.
+// otherPatches are the patches before and after DefaultEtcd, and the one before NewestEtcd. Few tests need them.
 var otherPatches = []string{"etcd-3.6.14", "etcd-3.6.18", "etcd-3.7.4"}
 
 // etcdModules maps each etcd version to the folder of its module.

@@ -21,7 +21,7 @@ func (c *Cluster) StartAddOn(ctx context.Context, name string) error {
 	}
 	c.Out.Expect(1)
 	return c.locked(ctx, func() error {
-		// Configure writes the add-on's certificate and kubeconfig, which are missing if an older version of this program created the cluster.
+		// Configure writes the add-on's certificate and kubeconfig, which the directory of a running cluster may lack.
 		if err := controlplane.Configure(c.Layout, c.nodes()); err != nil {
 			return err
 		}
