@@ -8,6 +8,7 @@ chart=charts/etcd-operator
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
+go test ./internal/reasons -run TestGeneratedFilesAreUpToDate -rewrite
 "$tools/controller-gen" object paths=./api/...
 "$tools/controller-gen" crd paths=./api/... output:crd:dir="$scratch/crds"
 go -C hack/tools/codegen run ./crd-compat "$scratch"/crds/*.yaml

@@ -3,12 +3,6 @@ package v1alpha2
 // ConditionCustomizationIgnored is True while members do not get the image, extraArgs or env of the spec. Otherwise it is absent.
 const ConditionCustomizationIgnored = "CustomizationIgnored"
 
-// Reasons of ConditionCustomizationIgnored.
-const (
-	ReasonCustomizationNotAllowed = "CustomizationNotAllowed" // the administrator of the operator has not allowed it
-	ReasonCustomizationRefused    = "CustomizationRefused"    // a flag or variable is forbidden
-)
-
 // Customization is a custom image, flags and variables for etcd. Members get them only if the operator was installed with the
 // value allowCustomization. A startup check tries each change before the members restart.
 type Customization struct {

@@ -61,17 +61,3 @@ const LabelSnapshotOf = "etcd-operator.cozystack.io/snapshot-of"
 // ConditionNetworkPolicyReady is True when the NetworkPolicies of a cluster match its spec. It is absent while the cluster needs
 // none, and has none.
 const ConditionNetworkPolicyReady = "NetworkPolicyReady"
-
-// Reasons of the condition NetworkPolicyReady, in addition to ReasonNameTaken.
-const (
-	// ReasonPoliciesCurrent: the policies match the spec.
-	ReasonPoliciesCurrent = "PoliciesCurrent"
-	// ReasonPoliciesPending: the operator has not written all policies yet.
-	ReasonPoliciesPending = "PoliciesPending"
-	// ReasonPoliciesNotAllowed: the administrator has not allowed the operator to create NetworkPolicies.
-	ReasonPoliciesNotAllowed = "PoliciesNotAllowed"
-	// ReasonPolicyRefused: Kubernetes rejects a request for a NetworkPolicy.
-	ReasonPolicyRefused = "PolicyRefused"
-	// ReasonPoliciesStillNeeded: the spec asks for no policies, but another policy might cut the members off without them.
-	ReasonPoliciesStillNeeded = "PoliciesStillNeeded"
-)

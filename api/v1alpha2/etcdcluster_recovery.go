@@ -323,19 +323,6 @@ const (
 	// ConditionRecovering is True from a request in spec.recovery until the cluster serves again, and says what the recovery does or
 	// waits for. It is False while spec.recovery has a request that has failed or has no effect, and absent otherwise.
 	ConditionRecovering = "Recovering"
-
-	// ReasonRecoveryPending: a recovery is being prepared, and no member has stopped yet.
-	ReasonRecoveryPending = "RecoveryPending"
-	// ReasonRecoveryRefused: spec.recovery has no effect.
-	ReasonRecoveryRefused = "RecoveryRefused"
-	// ReasonRecovering: the cluster is being re-bootstrapped from one copy of its data.
-	ReasonRecovering = "Recovering"
-	// ReasonRecoveryFailed: the recovery has failed, has expired or was canceled.
-	ReasonRecoveryFailed = "RecoveryFailed"
-	// ReasonNoUsableData: no volume of a member can be read, and there is no snapshot.
-	ReasonNoUsableData = "NoUsableData"
-	// ReasonSingleCopy: after a recovery, only one member has the data until another one has joined.
-	ReasonSingleCopy = "SingleCopy"
 )
 
 // RecoveryObstacle is why a recovery needs manual action.

@@ -79,17 +79,6 @@ const (
 	// AnnotationPromoted on the Pod of a standby tells it to stop following, and to start etcd.
 	AnnotationPromoted = "etcd-operator.cozystack.io/promoted"
 
-	// ReasonStandby: the cluster follows an archive, and serves no clients until it is promoted.
-	ReasonStandby = "Standby"
-	// ReasonStandbyBehind: a standby cannot follow its archive.
-	ReasonStandbyBehind = "StandbyBehind"
-	// ReasonStandbyUnfit: a standby would not serve the clients of its primary.
-	ReasonStandbyUnfit = "StandbyUnfit"
-	// ReasonAccessKept of the condition AuthReady: status.auth.held is not empty.
-	ReasonAccessKept = "AccessKept"
-
 	// ConditionTwoPrimaries is True in a split brain: the former primary still runs. It is absent without spec.bootstrap.
 	ConditionTwoPrimaries = "TwoPrimaries"
-	// ReasonFormerPrimaryRuns is the reason while ConditionTwoPrimaries is True.
-	ReasonFormerPrimaryRuns = "FormerPrimaryRuns"
 )

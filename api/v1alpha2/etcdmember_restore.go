@@ -76,11 +76,4 @@ const (
 	// AnnotationStoreAccess on a member Pod identifies the Secrets for downloading the snapshot, in the versions
 	// that they had when the Pod was created.
 	AnnotationStoreAccess = "etcd-operator.cozystack.io/store-access"
-
-	// ReasonRestoring: the first member is being restored from a snapshot, or waits for the snapshot.
-	ReasonRestoring = "Restoring"
-	// FailureRestore: the snapshot could not be downloaded or restored. It is retried.
-	FailureRestore = "RestoreFailed"
-	// FailureSnapshotTooNew: the snapshot is from a newer minor version of etcd than the cluster.
-	FailureSnapshotTooNew = "SnapshotTooNew"
 )

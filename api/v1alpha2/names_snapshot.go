@@ -60,21 +60,3 @@ const (
 	// LabelAttempt is the number of the attempt.
 	LabelAttempt = "etcd-operator.cozystack.io/attempt"
 )
-
-// Reasons of the conditions of EtcdSnapshot, in addition to those in internal/snapshot/task and internal/plan/backup.
-const (
-	ReasonSnapshotComplete = "Complete"
-	ReasonSnapshotSaving   = "Saving"
-	// ReasonClusterMissing: the EtcdCluster does not exist.
-	ReasonClusterMissing = "ClusterMissing"
-	// ReasonClusterNotReady: the cluster has not bootstrapped yet, is paused, or is not available.
-	ReasonClusterNotReady = "ClusterNotReady"
-	// ReasonStoreUnreadable: a Secret or another object that describes the store cannot be read.
-	ReasonStoreUnreadable = "StoreUnreadable"
-	// ReasonClaimMissing: the PersistentVolumeClaim does not exist.
-	ReasonClaimMissing = "ClaimMissing"
-	// ReasonInUse: the deletion waits for an EtcdCluster that is being created from the snapshot.
-	ReasonInUse = "InUse"
-	// ReasonJobRefused: Kubernetes rejects the Job.
-	ReasonJobRefused = "JobRefused"
-)

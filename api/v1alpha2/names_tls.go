@@ -4,23 +4,6 @@ package v1alpha2
 // spec requests no TLS.
 const ConditionTLSReady = "TLSReady"
 
-// Reasons of the condition TLSReady, in addition to the phases of a change (Phase in internal/plan/trust).
-const (
-	// ReasonCertificatesValid: no change is needed.
-	ReasonCertificatesValid = "CertificatesValid"
-	// ReasonSecretMissing: a Secret in the spec does not exist.
-	ReasonSecretMissing = "SecretMissing"
-	// ReasonCertificateInvalid: the certificate in a Secret must not be used by members. The message describes the
-	// problem.
-	ReasonCertificateInvalid = "CertificateInvalid"
-	// ReasonCertificatePending: certificates are not issued yet.
-	ReasonCertificatePending = "CertificatePending"
-	// ReasonChangingTransport: TLS is being turned on or off, one member after the other.
-	ReasonChangingTransport = "ChangingTransport"
-	// ReasonNameTaken: an object with a name that certificates need belongs to another owner.
-	ReasonNameTaken = "NameTaken"
-)
-
 // AnnotationFormerClientCAs on an EtcdCluster defines whether members still trust former client CAs: those that the
 // source of certificates does not have any more. By default, members accept their clients until the CAs expire. With
 // the value FormerClientCAsDrop, they reject them immediately.

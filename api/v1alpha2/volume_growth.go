@@ -10,14 +10,6 @@ const ConditionVolumeGrowthBlocked = "VolumeGrowthBlocked"
 // Requested, Refused and Failed, as for ConditionVolumeExpanding.
 const ConditionVolumeModifying = "VolumeModifying"
 
-// Reasons of ConditionVolumeGrowthBlocked.
-const (
-	ReasonVolumeLimitReached = "VolumeLimitReached"
-	ReasonVolumeCannotGrow   = "VolumeCannotGrow"
-	ReasonGrowthNeedsRestart = "GrowthNeedsRestart"
-	ReasonVolumeNotModified  = "VolumeNotModified"
-)
-
 // VolumeGrowth says how far the operator has enlarged a member's volume by itself. Sizes below storage.size have no effect.
 type VolumeGrowth struct {
 	// Requested is the size that the PersistentVolumeClaim should request.

@@ -15,6 +15,9 @@ import (
 // sources is parsed product code, by path from the root of the repository.
 type sources map[string]*ast.File
 
+// taskFormat is the package with the results of agents.
+const taskFormat = "internal/snapshot/task/"
+
 var (
 	positions = token.NewFileSet()
 	// notProduct matches tests, and the packages that support them.
@@ -82,56 +85,44 @@ func lastName(e ast.Expr) string {
 	return ""
 }
 
-// formatReasons returns the reasons that the API and the agent's task format declare.
-func (s sources) formatReasons() (all []string) {
-	for _, dir := range []string{"api/", "internal/snapshot/task/"} {
-		each(s, dir, func(_ string, spec *ast.ValueSpec) {
-			for i, value := range spec.Values {
-				name := spec.Names[i].Name
-				isReason := lastName(spec.Type) == "Reason" || strings.HasPrefix(name, "Reason") || strings.HasPrefix(name, "Failure")
-				if isReason && word(value) != "" {
-					all = append(all, word(value))
-				}
+// constants returns the values of the reasons that the files in dir declare.
+func (s sources) constants(dir string) (all []string) {
+	each(s, dir, func(_ string, spec *ast.ValueSpec) {
+		for i, value := range spec.Values {
+			name := spec.Names[i].Name
+			isReason := lastName(spec.Type) == "Reason" || strings.HasPrefix(name, "Reason") || strings.HasPrefix(name, "Failure")
+			if isReason && word(value) != "" {
+				all = append(all, word(value))
 			}
-		})
-	}
+		}
+	})
 	return all
 }
 
-func TestEachConstantIsExplainedAndUsed(t *testing.T) {
+func TestEachReasonIsUsed(t *testing.T) {
 	product := parseProduct(t)
-	used := product.formatReasons()
+	used := slices.Concat(product.constants("api/"), product.constants(taskFormat))
 	each(product, "", func(_ string, e *ast.SelectorExpr) {
 		if lastName(e.X) == "reasons" {
 			used = append(used, e.Sel.Name)
 		}
 	})
-	var declared []string
-	each(product, "internal/reasons/names.go", func(_ string, spec *ast.ValueSpec) {
-		name := spec.Names[0].Name
-		declared = append(declared, name)
-		if word(spec.Values[0]) != name {
-			t.Errorf("the value of %s differs from its name", name)
-		}
-		if _, explained := Find("", name); !explained {
-			t.Errorf("%s has no explanation", name)
-		}
+	for _, name := range allNames() {
 		if !slices.Contains(used, name) {
 			t.Errorf("%s is not used", name)
 		}
-	})
-	if !slices.IsSorted(declared) {
-		t.Error("names.go is not sorted")
 	}
-	needed := product.formatReasons()
-	for _, topic := range Topics {
-		for _, r := range topic.Reasons {
-			needed = append(needed, r.Name)
-		}
+}
+
+// The operator copies the reason in an agent's result to the status.
+func TestEachReasonOfAnAgentIsExplained(t *testing.T) {
+	reported := parseProduct(t).constants(taskFormat)
+	if len(reported) == 0 {
+		t.Fatalf("%s declares no reason", taskFormat)
 	}
-	for _, name := range needed {
-		if !slices.Contains(declared, name) {
-			t.Errorf("%s has no constant in names.go", name)
+	for _, name := range reported {
+		if _, explained := Find("", name); !explained {
+			t.Errorf("%s has no explanation", name)
 		}
 	}
 }

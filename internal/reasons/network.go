@@ -1,12 +1,17 @@
 package reasons
 
 var networkPolicies = []Reason{
-	{PoliciesCurrent, "The NetworkPolicies match the spec. Without `spec.networkPolicy`, the message says who may connect.", ""},
-	{PoliciesPending, "The operator has not written all NetworkPolicies yet.", ""},
-	{PoliciesNotAllowed, "The operator may not apply `spec.networkPolicy`.", "Set the chart value `networkPolicy.forClusters`."},
-	{PolicyRefused, "Kubernetes rejects a request for a NetworkPolicy. Existing policies stay as they are.",
+	// +api: ReasonPoliciesCurrent
+	{"PoliciesCurrent", "The NetworkPolicies match the spec. Without `spec.networkPolicy`, the message says who may connect.", ""},
+	// +api: ReasonPoliciesPending
+	{"PoliciesPending", "The operator has not written all NetworkPolicies yet.", ""},
+	// +api: ReasonPoliciesNotAllowed
+	{"PoliciesNotAllowed", "The operator may not apply `spec.networkPolicy`.", "Set the chart value `networkPolicy.forClusters`."},
+	// +api: ReasonPolicyRefused
+	{"PolicyRefused", "Kubernetes rejects a request for a NetworkPolicy. Existing policies stay as they are.",
 		"Correct the label, address, quota or permission that the message names."},
-	{NameTaken, "A NetworkPolicy with a name that the cluster needs belongs to another owner.", "Give that policy another name."},
-	{PoliciesStillNeeded, "The spec needs no policies, but without those of the operator, another policy might isolate the members.",
+	{"NameTaken", "A NetworkPolicy with a name that the cluster needs belongs to another owner.", "Give that policy another name."},
+	// +api: ReasonPoliciesStillNeeded
+	{"PoliciesStillNeeded", "The spec needs no policies, but without those of the operator, another policy might isolate the members.",
 		"Set `spec.networkPolicy` again, or see [network policies](../operations/network.md#turn-them-off)."},
 }

@@ -1,8 +1,10 @@
 // Package reasons has a constant for each reason in conditions and Events, and explains what it means and what to do.
 //
-// docs/reference/reasons.md is generated from these lists, and "kubectl etcd explain" shows the entry of the current reason.
-// To add a reason, add its constant to names.go, and an entry to the list of its topic. Tests reject a reason that is a string literal,
-// and a constant without an explanation or a use.
+// To add a reason, add an entry to the list of its topic, and run "make generate". That writes its constant and its row in
+// docs/reference/reasons.md. The comment "+api: ReasonName" above an entry also exports it from api/v1alpha2 under that name.
+//
+// Alerts and scripts match the reasons: never rename a released one. Tests reject a reason that is unused, or that other packages
+// write as a string literal.
 package reasons
 
 import (

@@ -1,39 +1,12 @@
 package reasons
 
 import (
-	"flag"
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
-
-var rewrite = flag.Bool("rewrite", false, "write docs/reference/reasons.md")
-
-func TestThePageIsUpToDate(t *testing.T) {
-	const file = "../../docs/reference/reasons.md"
-	var b strings.Builder
-	b.WriteString("<!-- Generated from internal/reasons: go test ./internal/reasons -rewrite -->\n\n# Reasons\n\n" +
-		"The reasons in conditions and Events, what they mean, and what to do. " +
-		"Without an entry in the last column the operator continues by itself. " +
-		"The reasons of the condition `AtRisk` are [the checks of `doctor`](checks.md).\n")
-	for _, topic := range Topics {
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| Reason | Meaning | What to do |\n|---|---|---|\n", topic.Title, topic.About)
-		for _, r := range topic.Reasons {
-			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", r.Name, r.Means, r.Do)
-		}
-	}
-	if *rewrite {
-		if err := os.WriteFile(file, []byte(b.String()), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if have, err := os.ReadFile(file); err != nil || string(have) != b.String() {
-		t.Errorf("%s differs from the code (%v): go test ./internal/reasons -rewrite", file, err)
-	}
-}
 
 func TestEachReasonIsExplainedOnceInATopic(t *testing.T) {
 	for _, topic := range Topics {

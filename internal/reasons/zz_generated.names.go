@@ -1,7 +1,8 @@
+// Code generated from the lists in internal/reasons by "make generate". DO NOT EDIT.
+
 package reasons
 
-// All reasons, in alphabetical order. Each name equals its value, so a search for a reason finds its explanation and its uses.
-// Alerts and scripts match the values: never change a released one.
+// All reasons. Each name equals its value, so a search for a reason finds its explanation and its uses.
 const (
 	AccessKept                   = "AccessKept"
 	AccessRefused                = "AccessRefused"
