@@ -34,7 +34,7 @@ func TestCommandsOfKubectlNameTheKindInFull(t *testing.T) {
 			return err
 		case d.IsDir() && skipped.MatchString(path):
 			return fs.SkipDir
-		case d.Name() != "CHANGELOG.md" && withCommands.MatchString(path): // the changelog tells what earlier releases printed
+		case withCommands.MatchString(path):
 			checkKinds(t, path)
 		}
 		return nil

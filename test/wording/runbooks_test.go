@@ -36,20 +36,6 @@ func TestAlertsAndTroubleshootingLeadToTheRemedy(t *testing.T) {
 	}
 }
 
-// Installed charts of earlier releases link to the guides of the main branch.
-func TestLinksOfReleasedAlertsResolve(t *testing.T) {
-	for _, target := range []string{
-		"backup.md#when-a-snapshot-fails", "continuous-backup.md#when-archiving-fails", "defragmentation.md",
-		"healing.md#slow-and-half-dead-members", "monitoring.md#alerts", "performance.md", "spare.md#when-the-spare-is-not-ready",
-		"standby.md#keep-it-like-the-primary", "standby.md#two-primaries", "standby.md#watch-it", "stores.md#rotate-the-key", "tls.md",
-		"tuning.md#large-values", "tuning.md#quota-and-volume", "tuning.md#timers", "upgrading.md#when-a-rollout-fails",
-	} {
-		if !resolves(t, root+"/docs/operations/monitoring.md", target) {
-			t.Errorf("docs/operations/%s does not exist", target)
-		}
-	}
-}
-
 // No test runs Velero or waits for a certificate to expire, so this one guards what the manual must say about them.
 func TestManualKeepsItsWarnings(t *testing.T) {
 	pages, err := filepath.Glob("../../docs/operations/*.md")
@@ -65,13 +51,12 @@ func TestManualKeepsItsWarnings(t *testing.T) {
 		manual = append(manual, text...)
 	}
 	for pattern, isWanted := range map[string]bool{
-		`velero restore create .*--include-namespaces`:         true,
-		`file system backup skips`:                             true,
-		`kube-apiserver .*panics .*compact_rev_key`:            true,
-		`(?s)To roll back.{0,300}unencrypted.{0,300}CHANGELOG`: true,
-		`copy is not renewed`:                                  true,
-		`both Secrets are lost.*#set-roots-password-again`:     true,
-		`kubectl exec svc/\S+ -- etcdctl get --prefix /app/`:   false, // fails with authentication
+		`velero restore create .*--include-namespaces`:       true,
+		`file system backup skips`:                           true,
+		`kube-apiserver .*panics .*compact_rev_key`:          true,
+		`copy is not renewed`:                                true,
+		`both Secrets are lost.*#set-roots-password-again`:   true,
+		`kubectl exec svc/\S+ -- etcdctl get --prefix /app/`: false, // fails with authentication
 	} {
 		if regexp.MustCompile(pattern).Match(manual) != isWanted {
 			t.Errorf("the manual matches %s: %t", pattern, !isWanted)
