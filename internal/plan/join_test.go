@@ -116,7 +116,7 @@ func TestNoStepOfAJoinIsUnsafe(t *testing.T) {
 			}
 		}
 	}
-	for _, step := range []string{"AddLearner", "Promote", "MoveLeader", "Remove", "FinishJoin", "Update"} {
+	for _, step := range []string{"AddLearner", "Promote", "MoveLeader", "Remove", "FinishJoin", "UpdateMember"} {
 		if !seen[step] {
 			t.Errorf("no cluster leads to the step %s", step)
 		}

@@ -66,7 +66,7 @@ func TestNextEnforcesWhatARowDeclares(t *testing.T) {
 		rules []rule
 		want  string
 	}{
-		"a harmless restart":          {[]rule{restart("c", Restart)}, "restart Update"},
+		"a harmless restart":          {[]rule{restart("c", Restart)}, "restart UpdateMember"},
 		"an undeclared restart":       {[]rule{restart("c", 0)}, "restart Nothing"},
 		"a restart without a quorum":  {[]rule{restart("b", Restart), spare}, "restart Nothing"},
 		"a step without its turn":     {[]rule{move}, "steady Nothing"},

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -166,7 +165,7 @@ type (
 	EnableDowngrade struct{ Target string }
 	// CancelDowngrade cancels the downgrade in etcd.
 	CancelDowngrade struct{}
-	// RecordTakeOver records the phase of a legacy adoption in status. The name is released.
+	// RecordTakeOver records the phase of a legacy adoption in status.
 	RecordTakeOver struct{ Phase LegacyAdoptionPhase }
 	// ShareVolume makes the cluster a second owner of the volume of an inherited member: one that version 0.5 of the operator created.
 	ShareVolume struct{ Name string }
@@ -212,7 +211,7 @@ type (
 	ChooseData struct{ Source string }
 	// RecordReuse records in status that new members reuse volumes that a recovery has set aside.
 	RecordReuse struct{}
-	// CreateHeir creates the EtcdMember of an additional member that reuses a volume that a recovery has set aside. The name is released.
+	// CreateHeir creates the EtcdMember of an additional member that reuses a volume that a recovery has set aside.
 	CreateHeir struct{ Volume string }
 	// SweepData creates a cleanup Pod that deletes an unused data directory.
 	SweepData struct{ Volume, Directory string }
@@ -224,20 +223,9 @@ type (
 	FormAgain struct{}
 )
 
-// releasedStepNames are the names of steps that differ from their Go types. The first release used them in metrics and in
-// "kubectl etcd explain", so they cannot change.
-var releasedStepNames = map[string]string{
-	"NameInitialMembers": "NameFounders", "CreateInitialMember": "CreateFounder", "RecordMember": "Record", "GrantEmptyStart": "Grant",
-	"AdmitMember": "Admit", "UpdatePeerURL": "Readdress", "RemoveUnknownMember": "RemoveStranger", "AdoptVolume": "Adopt",
-	"RestoreRecord": "Recall", "DisarmAlarm": "Disarm", "UpdateMember": "Update", "UpdateLiveFields": "Adapt", "StartStartupCheck": "Rehearse",
-	"RecordStartupCheck": "RecordRehearsal", "EndStartupCheck": "EndRehearsal", "SetVolumeRetention": "RetainVolume",
-	"PauseMember": "Park", "ResumeMember": "Wake", "DeleteLeftover": "EndReading",
-}
-
 // StepName returns the name of a step for metrics and messages, such as Promote.
 func StepName(s Step) string {
-	name := strings.TrimPrefix(fmt.Sprintf("%T", s), "plan.")
-	return cmp.Or(releasedStepNames[name], name)
+	return strings.TrimPrefix(fmt.Sprintf("%T", s), "plan.")
 }
 
 // Decision is the next step and its reason. Reason and Message are used unchanged in conditions and Events.
