@@ -183,13 +183,12 @@ func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now ti
 	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
 	c := plan.Confirmation{
 		ConfirmedLoss: LossBoundOf(r.Data), AfterQuorumLoss: kind == resource.QuorumToken, HasDataSource: resource.HasDataSource(r.Request),
-		Detached: !r.FollowsSpec,
-		Expired:  now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time), Canceled: r.FollowsSpec,
+		Expired: now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time),
 	}
 	c.NodesOff, c.Force = resource.RecoveryConfirmation(ro.cluster)
-	if asked := ro.cluster.Spec.Recovery; asked != nil && asked.Token == r.Request.Token {
-		c.Canceled = asked.Cancel || !resource.HasSameDataSource(*asked, r.Request)
-	}
+	asked := ro.cluster.Spec.Recovery
+	isInSpec := asked != nil && asked.Token == r.Request.Token
+	c.Canceled = !isInSpec || asked.Cancel || !resource.HasSameDataSource(*asked, r.Request)
 	switch {
 	case r.Data == nil:
 	case resource.AwaitsInitialRestore(ro.cluster): // the user may have chosen other volumes since

@@ -66,7 +66,6 @@ type Confirmation struct {
 	Force           bool      // also valid if the quorum could return, or if not all data can be read
 	HasDataSource   bool      // the request names the snapshot or the volumes to recover from
 	NodesOff        []string  // nodes that the user has confirmed to be powered off
-	Detached        bool      // removing spec.recovery does not cancel the request, so it must fail rather than wait unnoticed
 	Canceled        bool
 	Expired         bool
 }
@@ -211,8 +210,6 @@ func (c Cluster) isRecoveryStuck() bool {
 // prepareRecovery verifies as much as possible while the members are still running.
 func prepareRecovery(c Cluster) (Decision, bool) {
 	switch why := recoveryObstacle(c); {
-	case why != "" && c.Recovery.Detached:
-		return c.failRecovery(why)
 	case why != "":
 		return hasNoEffect.mark(c.awaitInRecovery("spec.recovery has no effect: " + why))
 	case stopObstacle(c) != "":

@@ -19,7 +19,6 @@ var recoveryWords = map[string]func(*Recovery){
 	"after-loss":         func(r *Recovery) { r.AfterQuorumLoss = true },
 	"names-data":         func(r *Recovery) { r.HasDataSource = true },
 	"force":              func(r *Recovery) { r.Force = true },
-	"detached":           func(r *Recovery) { r.Detached = true },
 	"withdrawn":          func(r *Recovery) { r.Canceled = true },
 	"request-expired":    func(r *Recovery) { r.Expired = true },
 	"agreed-complete":    func(r *Recovery) { r.ConfirmedLoss.Complete = true },

@@ -132,12 +132,8 @@ func HasSameDataSource(a, b v1alpha2.RecoverySpec) bool {
 
 // RecoveryRequestTime returns when spec.recovery was written at the latest, according to managedFields. The timeout counts from then, so a
 // request also expires while the operator is down.
-//
-// followsSpec says whether removing spec.recovery cancels the request. It is false for older versions of kubectl-etcd, which remove the
-// request as soon as the status shows it.
-func RecoveryRequestTime(c *v1alpha2.EtcdCluster, now time.Time) (at time.Time, followsSpec bool) {
-	at = now
-	followsSpec = true
+func RecoveryRequestTime(c *v1alpha2.EtcdCluster, now time.Time) time.Time {
+	at := now
 	for _, f := range c.ManagedFields {
 		if f.Subresource != "" || f.FieldsV1 == nil || f.Time == nil || !strings.Contains(f.FieldsV1.String(), `"f:token"`) {
 			continue
@@ -145,10 +141,8 @@ func RecoveryRequestTime(c *v1alpha2.EtcdCluster, now time.Time) (at time.Time, 
 		if f.Time.Time.Before(at) {
 			at = f.Time.Time
 		}
-		isOlderPlugin := strings.HasPrefix(f.Manager, "kubectl-etcd") && c.Spec.Recovery.TimeoutSeconds == nil
-		followsSpec = !isOlderPlugin
 	}
-	return at, followsSpec
+	return at
 }
 
 // RecoveryDeadline returns when a recovery expires. Older operator versions recorded no deadline. For their requests, defaultTimeout counts

@@ -2,7 +2,6 @@ package resource
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -13,24 +12,19 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-func TestManagedFieldsShowWhoAskedForARecoveryAndWhen(t *testing.T) {
-	const object = `{"spec": {"recovery": {"token": "t", "timeoutSeconds": %s}}, "metadata": {"managedFields": [
+func TestManagedFieldsShowWhenARecoveryWasRequested(t *testing.T) {
+	const object = `{"spec": {"recovery": {"token": "t"}}, "metadata": {"managedFields": [
 		{"manager": "helm", "time": "2026-01-01T00:00:00Z", "fieldsV1": {"f:spec": {"f:replicas": {}}}},
-		{"manager": %q, "time": "2026-01-03T00:00:00Z", "fieldsV1": {"f:spec": {"f:recovery": {".": {}, "f:token": {}}}}},
+		{"manager": "kubectl-etcd", "time": "2026-01-03T00:00:00Z", "fieldsV1": {"f:spec": {"f:recovery": {".": {}, "f:token": {}}}}},
 		{"manager": "etcd-operator", "time": "2026-01-02T00:00:00Z", "subresource": "status",
 			"fieldsV1": {"f:status": {"f:quorumLoss": {"f:token": {}}}}}]}}`
 	asked := time.Date(2026, 1, 3, 0, 0, 0, 0, time.UTC)
-	for _, tc := range []struct {
-		manager, timeout string
-		follows          bool
-	}{{"kubectl-etcd", "null", false}, {"kubectl-etcd", "60", true}, {"kubectl-patch", "null", true}} {
-		c := &v1alpha2.EtcdCluster{}
-		if err := json.Unmarshal(fmt.Appendf(nil, object, tc.timeout, tc.manager), c); err != nil {
-			t.Fatal(err)
-		}
-		if at, follows := RecoveryRequestTime(c, asked.Add(time.Hour)); !at.Equal(asked) || follows != tc.follows {
-			t.Errorf("%+v: got %v, %v", tc, at, follows)
-		}
+	c := &v1alpha2.EtcdCluster{}
+	if err := json.Unmarshal([]byte(object), c); err != nil {
+		t.Fatal(err)
+	}
+	if at := RecoveryRequestTime(c, asked.Add(time.Hour)); !at.Equal(asked) {
+		t.Errorf("got %v, want %v", at, asked)
 	}
 }
 

@@ -73,7 +73,6 @@ var holdsRequest = reports("True", v1alpha2.ReasonRecoveryPending, "spec.recover
 func acceptsRequest(c *v1alpha2.EtcdCluster) {
 	c.Status.Recovery = &v1alpha2.RecoveryStatus{
 		Request: *c.Spec.Recovery, Phase: v1alpha2.RecoveryChecking, StartedAt: *timeIn(0), ExpiresAt: timeIn(30 * time.Minute),
-		FollowsSpec: c.Spec.Recovery.TimeoutSeconds != nil,
 	}
 	reports("True", v1alpha2.ReasonRecoveryPending, "the new member fetches the data")(c)
 }
@@ -86,7 +85,7 @@ func removesRequest(c *v1alpha2.EtcdCluster) { c.Spec.Recovery = nil }
 func endsRequest(c *v1alpha2.EtcdCluster) {
 	r, asked := c.Status.Recovery, c.Spec.Recovery
 	meta.RemoveStatusCondition(&c.Status.Conditions, v1alpha2.ConditionRecovering)
-	if asked == nil && r.FollowsSpec || asked != nil && asked.Cancel {
+	if asked == nil || asked.Cancel {
 		r.Phase, r.Message = v1alpha2.RecoveryFailed, "the request was withdrawn"
 		return
 	}
@@ -102,7 +101,6 @@ func TestEachEndOfARequestIsReportedAndLeavesTheRightSpec(t *testing.T) {
 		return withSnapshots(testEnv{state: demoState(3)}).after(asks(earlierToken), acceptsRequest)
 	}
 	recovering := func() testEnv { return withSnapshots(lossEnv(asks(lossToken))).after(acceptsRequest) }
-	withdrawn := func(c *v1alpha2.EtcdCluster) { c.Spec.Recovery, c.Status.Recovery.FollowsSpec = nil, true }
 	newToken := func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Token += "1" }
 	observes := func(c *v1alpha2.EtcdCluster) { c.Status.ObservedGeneration = c.Generation }
 	namesNoData := func(c *v1alpha2.EtcdCluster) { c.Spec.Recovery.Volumes = nil }
@@ -127,7 +125,7 @@ func TestEachEndOfARequestIsReportedAndLeavesTheRightSpec(t *testing.T) {
 		"joined with another source": {recovering(), yes + " --from last-week", nil, "does not use last-week", lossToken},
 		"joined to force a snapshot": {recovering().after(namesNoData, onlySnapshot), yes + " --force", nil, "confirm the backup", lossToken},
 		"just after a withdrawal": {
-			recovering().after(withdrawn), yes, steps{endsRequest, newToken, acceptsRequest, endsRequest}, "serves again", "",
+			recovering().after(removesRequest), yes, steps{endsRequest, newToken, acceptsRequest, endsRequest}, "serves again", "",
 		},
 		"canceled in time":            {earlier(), "restore demo --in-place --cancel", steps{endsRequest}, "cancelled in time", ""},
 		"canceled without a spec":     {earlier().after(removesRequest), cancel, steps{endsRequest}, "cancelled in time", ""},

@@ -22,12 +22,10 @@ func (r *Reconciler) changeRecovery(ctx context.Context, s *observe.State, chang
 // beginRecovery records the request, with its deadline and the data source that the user has confirmed.
 func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase plan.RecoveryPhase) error {
 	c := s.Cluster
-	askedAt, removalCancels := resource.RecoveryRequestTime(c, r.Now())
+	askedAt := resource.RecoveryRequestTime(c, r.Now())
 	recovery := &v1alpha2.RecoveryStatus{
 		Request: *c.Spec.Recovery.DeepCopy(), Phase: v1alpha2.RecoveryPhase(phase), StartedAt: metav1.NewTime(r.Now()),
-		PreviousClusterID: c.Status.ClusterID, Origin: resource.LastRecoverySource(c),
-		// If true, removing spec.recovery cancels the request.
-		FollowsSpec: removalCancels,
+		PreviousClusterID: c.Status.ClusterID, Origin: resource.LastRecoverySource(c), FollowsSpec: true,
 		// If true, the successor starts with the last known good settings instead of the spec.
 		ProvenSettings: plan.MayRecoverWithLastGood(observe.BuildCluster(s, r.Now())),
 	}

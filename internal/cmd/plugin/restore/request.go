@@ -66,8 +66,7 @@ func isBeingCanceled(c *v1alpha2.EtcdCluster) bool {
 	if !observe.CanCancel(r) || observe.UnrecordedRequest(c) != nil {
 		return false
 	}
-	removedFromSpec := r.FollowsSpec && !isInSpec(c, r.Request.Token)
-	return unfinishedRequest(c).Cancel || removedFromSpec
+	return !isInSpec(c, r.Request.Token) || c.Spec.Recovery.Cancel
 }
 
 func isRestore(token string) bool { return strings.HasPrefix(token, string(resource.RestoreToken)) }
@@ -83,7 +82,6 @@ func (r *recoverOptions) patchRequest(ctx context.Context, change func(*v1alpha2
 		if err := change(changed); err != nil || equality.Semantic.DeepEqual(c.Spec.Recovery, changed.Spec.Recovery) {
 			return err
 		}
-		// Without timeoutSeconds, the operator assumes an older plugin, and does not treat removing the request as a cancellation.
 		if request := changed.Spec.Recovery; request != nil && request.TimeoutSeconds == nil {
 			request.TimeoutSeconds = new(int32(r.validFor.forCluster(c) / time.Second))
 		}
