@@ -182,21 +182,20 @@ func ExtraRestoreTime(c *v1alpha2.EtcdCluster) time.Duration {
 func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now time.Time) plan.Confirmation {
 	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
 	c := plan.Confirmation{
-		ConfirmedLoss: LossBoundOf(r.Data), AfterQuorumLoss: kind == resource.QuorumToken, HasDataSource: resource.HasDataSource(r.Request),
-		Expired: now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time),
+		ConfirmedLoss:   LossBoundOf(resource.RecoveryDataOf(r)),
+		AfterQuorumLoss: kind == resource.QuorumToken,
+		HasDataSource:   resource.HasDataSource(r.Request),
+		Expired:         now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time),
 	}
 	c.NodesOff, c.Force = resource.RecoveryConfirmation(ro.cluster)
 	asked := ro.cluster.Spec.Recovery
 	isInSpec := asked != nil && asked.Token == r.Request.Token
 	c.Canceled = !isInSpec || asked.Cancel || !resource.HasSameDataSource(*asked, r.Request)
 	switch {
-	case r.Data == nil:
 	case resource.AwaitsInitialRestore(ro.cluster): // the user may have chosen other volumes since
 		c.ConfirmedLoss = plan.LossBound{}
 	case resource.IsIrreversible(r): // the chosen data is the only source now
 		c.ConfirmedLoss.Complete = false
-	case c.HasDataSource && r.Data.Kind == "": // older operator versions recorded the newest source, not the requested one
-		c.ConfirmedLoss = plan.LossBound{}
 	}
 	return c
 }

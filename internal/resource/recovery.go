@@ -145,8 +145,8 @@ func RecoveryRequestTime(c *v1alpha2.EtcdCluster, now time.Time) time.Time {
 	return at
 }
 
-// RecoveryDeadline returns when a recovery expires. Older operator versions recorded no deadline. For their requests, defaultTimeout counts
-// from the start of the recovery, or from now if the members have already stopped.
+// RecoveryDeadline returns when a recovery expires. If its record lacks expiresAt, defaultTimeout counts from the start of the recovery,
+// or from now if the members have already stopped.
 func RecoveryDeadline(r *v1alpha2.RecoveryStatus, defaultTimeout time.Duration, now time.Time) *metav1.Time {
 	start := now
 	if r.Phase == v1alpha2.RecoveryChecking {
@@ -170,11 +170,21 @@ func LastRecoverySource(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryData {
 	case !IsIrreversible(r) || r.Data == nil:
 		return r.Origin // the source of the recovery before r
 	}
-	origin := r.Data.DeepCopy()
-	if origin.Kind == "" { // recorded by an older operator version
-		origin.ClusterID = r.PreviousClusterID
+	return RecoveryDataOf(r)
+}
+
+// RecoveryDataOf returns a copy of r.Data, or nil. A stored record may lack the kind. It then also lacks the cluster ID, and until the
+// point of no return it describes the newest source, even if the request names another one.
+func RecoveryDataOf(r *v1alpha2.RecoveryStatus) *v1alpha2.RecoveryData {
+	data := r.Data.DeepCopy()
+	switch {
+	case data == nil || data.Kind != "":
+		return data
+	case HasDataSource(r.Request) && !IsIrreversible(r):
+		return nil
 	}
-	return origin
+	data.ClusterID = r.PreviousClusterID
+	return data
 }
 
 // IsAncestor reports whether a snapshot is an earlier state of the current data of c. A recovery changes the cluster ID. If it restored

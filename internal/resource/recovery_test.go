@@ -2,6 +2,7 @@ package resource
 
 import (
 	"encoding/json"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -44,6 +45,30 @@ func TestSnapshotsWithDiscardedWritesAreNoAncestors(t *testing.T) {
 			if s.Status.Artifact = (&v1alpha2.SnapshotArtifact{ClusterID: tc.id, Revision: tc.revision}); IsAncestor(c, s) != tc.want {
 				t.Errorf("phase %s: wrong result for %+v", last.Phase, tc)
 			}
+		}
+	}
+}
+
+func TestRecoveryDataWithoutAKindIsCompleted(t *testing.T) {
+	named := v1alpha2.RecoverySpec{Volumes: []string{"data-b"}}
+	for name, tc := range map[string]struct {
+		phase   v1alpha2.RecoveryPhase
+		request v1alpha2.RecoverySpec
+		kind    v1alpha2.RecoveryDataKind
+		want    *v1alpha2.RecoveryData
+	}{
+		"the newest source":        {phase: v1alpha2.RecoveryStopping, want: &v1alpha2.RecoveryData{Name: "a", ClusterID: "old"}},
+		"not the requested source": {phase: v1alpha2.RecoveryStopping, request: named},
+		"the source that was used": {phase: v1alpha2.RecoveryComplete, request: named, want: &v1alpha2.RecoveryData{Name: "a", ClusterID: "old"}},
+		"with a kind": {
+			phase: v1alpha2.RecoveryStopping, request: named, kind: v1alpha2.DataInSnapshot,
+			want: &v1alpha2.RecoveryData{Name: "a", Kind: v1alpha2.DataInSnapshot},
+		},
+	} {
+		r := &v1alpha2.RecoveryStatus{Phase: tc.phase, Request: tc.request, PreviousClusterID: "old"}
+		r.Data = &v1alpha2.RecoveryData{Name: "a", Kind: tc.kind}
+		if got := RecoveryDataOf(r); !reflect.DeepEqual(got, tc.want) {
+			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
 		}
 	}
 }
