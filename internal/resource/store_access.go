@@ -1,8 +1,6 @@
 package resource
 
 import (
-	"slices"
-
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -35,28 +33,12 @@ func addStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation, readOnly 
 	addPrivateKeys(pod, at)
 }
 
-// alwaysMountedKeys are projected for every store. The list is frozen, because a change would alter the specs of existing Pods.
-var alwaysMountedKeys = []string{
-	task.S3AccessKey, task.S3SecretKey, task.S3SessionToken, task.AzureKey, task.AzureSASToken, task.GoogleKey, task.AzureEndpoint,
-}
-
-// credentialKeys returns the keys to mount from the credentials Secret.
-func credentialKeys(at v1alpha2.SnapshotLocation) []string {
-	keys := slices.Clone(alwaysMountedKeys)
-	for _, key := range task.StoreOf(at).Keys {
-		if !slices.Contains(keys, key) {
-			keys = append(keys, key)
-		}
-	}
-	return keys
-}
-
 // addRotatableStoreAccess mounts bucket credentials as files. The kubelet updates them, so a long-running Pod survives a rotation.
 func addRotatableStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
 	useStoreAccount(pod, at) // for S3, the cloud's webhook mounts its own token
 	if ref := task.CredentialsOf(at); ref != nil {
 		// Mount only these keys, because the same Secret may also contain the age private keys.
-		keys := keyItems(credentialKeys(at)...)
+		keys := keyItems(task.StoreOf(at).Keys...)
 		mountFiles(pod, volumeStoreLogin, task.StoreLoginRoot, []corev1.VolumeProjection{{
 			Secret: &corev1.SecretProjection{LocalObjectReference: *ref, Items: keys, Optional: new(true)},
 		}})
