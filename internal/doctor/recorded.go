@@ -9,11 +9,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// RisksMessage returns the message of the condition AtRisk. Older plugin versions parse the check names from it.
+// RisksMessage returns the message of the condition AtRisk.
 func RisksMessage(c *v1alpha2.EtcdCluster, checks []string) string {
 	return fmt.Sprintf("these checks found risks: %s; \"kubectl etcd -n %s doctor %s\" explains them",
 		strings.Join(checks, ", "), c.Namespace, c.Name)
@@ -23,7 +22,7 @@ func RisksMessage(c *v1alpha2.EtcdCluster, checks []string) string {
 func ExamineRecorded(s *Subject) []Finding {
 	st := &s.Cluster.Status
 	recorded := map[string]string{}
-	for _, name := range observe.RecordedRisks(s.Cluster) {
+	for _, name := range st.Risks {
 		recorded[name] = "the operator has found this risk"
 	}
 	if s.PlannerInput.Want == 0 {

@@ -11,7 +11,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -19,8 +18,10 @@ import (
 // certificatesNotReady finds a problem with certificates that the operator cannot solve by itself. Like each function in Checks, it
 // returns a description of what it has found, or "".
 func certificatesNotReady(s *Subject) string {
-	if unfit := observe.UnfitCertificate(s.Cluster); unfit != "" {
-		return "a lost member may get no replacement: " + unfit
+	for _, p := range s.planes() {
+		if p.status != nil && p.status.UnfitForNewMembers {
+			return "a lost member may get no replacement: " + p.status.Message
+		}
 	}
 	c := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionTLSReady)
 	if c == nil || c.Status == metav1.ConditionTrue {

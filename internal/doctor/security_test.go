@@ -5,10 +5,8 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan/trust"
 )
 
 // runWith sets the flags of etcd in member b.
@@ -49,9 +47,7 @@ func TestProtectionsAreJudgedByWhatEtcdRunsWith(t *testing.T) {
 
 func TestCertificateForOnlyThePresentMembersIsAProblem(t *testing.T) {
 	s := healthy()
-	s.Cluster.Status.Conditions = []metav1.Condition{{
-		Type: v1alpha2.ConditionTLSReady, Status: metav1.ConditionTrue, Message: "Secret peer: " + trust.UnfitForNewMembers,
-	}}
+	s.Cluster.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{UnfitForNewMembers: true, Message: "Secret peer lacks a name"}}
 	if got := certificatesNotReady(s); !strings.Contains(got, "no replacement: Secret peer") {
 		t.Errorf("got %q", got)
 	}

@@ -64,7 +64,7 @@ func accessProblem(p *plan.Member) string {
 	return "it rejects the operator's credentials"
 }
 
-// ProblemNoResponse is the problem of a member whose probe failed without a known cause. Released plugins compare this text.
+// ProblemNoResponse is the problem of a member whose probe failed without a known cause.
 const ProblemNoResponse = "does not answer"
 
 func probeFailure(m *Member) string {

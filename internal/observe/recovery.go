@@ -135,7 +135,7 @@ func (ro *RecoveryObserver) validateRequest(now time.Time) (requested bool, inac
 		return false, inactive
 	}
 	if why := ro.tokenProblem(asked, now); why != "" {
-		return false, plan.Condition{Reason: v1alpha2.ReasonRecoveryRefused, Message: "spec.recovery has no effect: " + why}
+		return false, plan.Condition{Reason: v1alpha2.ReasonRecoveryRefused, Message: plan.NoEffectPrefix + why}
 	}
 	return true, plan.Condition{}
 }

@@ -1,12 +1,13 @@
 package observe
 
 import (
-	"cmp"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -56,8 +57,7 @@ func CanCancel(r *v1alpha2.RecoveryStatus) bool {
 // operator reports that, it may still be setting the previous volumes aside.
 func AwaitsOtherData(c *v1alpha2.EtcdCluster) bool {
 	r := resource.ActiveRecovery(c)
-	summary := cmp.Or(SummarizeRequest(c), &RequestSummary{})
-	return r != nil && resource.IsIrreversible(r) && recoveryObstacle(c, summary.Message) == v1alpha2.RecoveryLacksData
+	return r != nil && resource.IsIrreversible(r) && r.Obstacle == v1alpha2.RecoveryLacksData
 }
 
 // SummarizeRequest describes the request of a cluster, also if the operator has not seen it. It returns nil if there is none.
@@ -80,24 +80,21 @@ func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
 		s.setFromCondition(c, condition)
 	case active == nil && !unrecorded:
 		return nil
-	default: // older operator versions report in the condition Ready
-		if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
-			s.setFromCondition(c, ready)
-		}
 	}
 	return s
 }
 
 func (s *RequestSummary) setFromCondition(c *v1alpha2.EtcdCluster, condition *metav1.Condition) {
+	hasNoEffect := c.Status.Recovery != nil && c.Status.Recovery.Obstacle == v1alpha2.RecoveryHasNoEffect
 	switch seen := condition.ObservedGeneration; {
 	case s.CanCancel && seen != 0 && seen < c.Generation: // the condition is about an earlier spec
 	case condition.Reason == v1alpha2.ReasonRecoveryFailed:
 		s.State = RequestFailed
 		s.Message = condition.Message
-	case condition.Reason == v1alpha2.ReasonRecoveryRefused, recoveryObstacle(c, condition.Message) == v1alpha2.RecoveryHasNoEffect:
+	case condition.Reason == v1alpha2.ReasonRecoveryRefused, hasNoEffect:
 		s.State = RequestNoEffect
-		s.Message = causeOfNoEffect(condition.Message)
-	case condition.Type == v1alpha2.ConditionRecovering || condition.Status != metav1.ConditionTrue:
+		s.Message = strings.TrimPrefix(condition.Message, plan.NoEffectPrefix) // the state says that already
+	default:
 		s.Message = condition.Message
 	}
 }

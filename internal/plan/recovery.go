@@ -92,6 +92,9 @@ const (
 	StopTimeout = 10 * time.Minute
 )
 
+// NoEffectPrefix begins the message about a request that the operator refuses.
+const NoEffectPrefix = "spec.recovery has no effect: "
+
 // HasStopped reports whether a recovery has begun to stop the members, and the cluster does not serve again yet.
 func (r Recovery) HasStopped() bool {
 	return r.Phase == RecoveryStopping || r.Phase == RecoveryReplacing || r.Phase == RecoveryForming
@@ -211,7 +214,7 @@ func (c Cluster) isRecoveryStuck() bool {
 func prepareRecovery(c Cluster) (Decision, bool) {
 	switch why := recoveryObstacle(c); {
 	case why != "":
-		return hasNoEffect.mark(c.awaitInRecovery("spec.recovery has no effect: " + why))
+		return hasNoEffect.mark(c.awaitInRecovery(NoEffectPrefix + why))
 	case stopObstacle(c) != "":
 		return c.awaitInRecovery("not stopping any member yet: " + stopObstacle(c))
 	}

@@ -145,9 +145,6 @@ func endRestart(m Member, isWanted bool) (Decision, bool) {
 	return noDecision()
 }
 
-// restartWaitPrefix begins the note about a deferred restart. Older operator versions look for this text.
-const restartWaitPrefix = "; the restart of "
-
 // restartNote says why an optional restart does not begin, to be appended to a message.
 func restartNote(c Cluster) string {
 	m, ok := c.firstMember(func(m Member) bool { return hasLingeringClients(m) || awaitsClientDrain(c, m) })
@@ -156,9 +153,9 @@ func restartNote(c Cluster) string {
 	case restartObstacle(c, m) != "":
 		return fmt.Sprintf("; %s is not restarted, and keeps its open connections: %s", m.Name, restartObstacle(c, m))
 	case wouldBackOff(m):
-		return restartWaitPrefix + fmt.Sprintf("%s is deferred until it has run for %s, to avoid CrashLoopBackOff", m.Name, backOffReset)
+		return fmt.Sprintf("; the restart of %s is deferred until it has run for %s, to avoid CrashLoopBackOff", m.Name, backOffReset)
 	case c.NoSlot[RolloutSlot] != "":
-		return restartWaitPrefix + fmt.Sprintf("%s is queued: %s", m.Name, c.NoSlot[RolloutSlot])
+		return fmt.Sprintf("; the restart of %s is queued: %s", m.Name, c.NoSlot[RolloutSlot])
 	}
 	return ""
 }

@@ -61,7 +61,6 @@ func (t PromotionCheck) OverwritingRootSuffices() bool {
 	return t.AuthOn && t.Standby.EnablesAuth && t.Obstacle() == ""
 }
 
-// rootObstacle must keep "--overwrite root" at the end of its message: released plugins look for it.
 func (t PromotionCheck) rootObstacle() string {
 	alternative := ""
 	if t.Standby.EnablesAuth {

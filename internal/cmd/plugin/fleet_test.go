@@ -31,7 +31,8 @@ func fleetOf(n int) testEnv {
 		}
 		switch n - i {
 		case 4:
-			set("crowded", v1alpha2.ConditionAtRisk, metav1.ConditionTrue, doctor.RisksMessage(c, []string{"SharedNode"}))
+			c.Status.Risks = []string{"SharedNode"}
+			set("crowded", v1alpha2.ConditionAtRisk, metav1.ConditionTrue, doctor.RisksMessage(c, c.Status.Risks))
 		case 3:
 			c.Name, c.Status.Shard = "forgotten", &v1alpha2.ShardStatus{}
 		case 2:

@@ -68,7 +68,12 @@ func reports(status metav1.ConditionStatus, reason, message string) operatorStep
 	}
 }
 
-var holdsRequest = reports("True", v1alpha2.ReasonRecoveryPending, "spec.recovery has no effect: the cluster is paused")
+func holdsRequest(c *v1alpha2.EtcdCluster) {
+	c.Status.Recovery.Obstacle = v1alpha2.RecoveryHasNoEffect
+	reports("True", v1alpha2.ReasonRecoveryPending, "spec.recovery has no effect: the cluster is paused")(c)
+}
+
+func lacksData(c *v1alpha2.EtcdCluster) { c.Status.Recovery.Obstacle = v1alpha2.RecoveryLacksData }
 
 func acceptsRequest(c *v1alpha2.EtcdCluster) {
 	c.Status.Recovery = &v1alpha2.RecoveryStatus{
@@ -157,7 +162,7 @@ func TestTheAdviceAfterThePointOfNoReturnIsAccepted(t *testing.T) {
 	}
 	contains(t, saying("retiring a member").transcript(t, restore), "it is too late")
 
-	out, _ := saying("if it is lost, use kubectl etcd restore --in-place").play(t, restore, acceptsRequest, endsRequest)
+	out, _ := saying("choose other data").after(lacksData).play(t, restore, acceptsRequest, endsRequest)
 	contains(t, out, "this restore replaces", "serves again")
 
 	forms := func(c *v1alpha2.EtcdCluster) { c.Status.Recovery.Phase = v1alpha2.RecoveryForming }

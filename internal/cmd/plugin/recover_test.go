@@ -74,8 +74,8 @@ func TestTheLossOfAQuorumIsDescribed(t *testing.T) {
 func TestARefusedRecoveryIsTakenBack(t *testing.T) {
 	env := lossEnv(func(c *v1alpha2.EtcdCluster) {
 		meta.SetStatusCondition(&c.Status.Conditions, metav1.Condition{
-			Type: v1alpha2.ConditionReady, Status: metav1.ConditionFalse, Reason: v1alpha2.ReasonQuorumLost,
-			Message: "the quorum is lost; spec.recovery has no effect: enough members have their data",
+			Type: v1alpha2.ConditionRecovering, Status: metav1.ConditionFalse, Reason: v1alpha2.ReasonRecoveryRefused,
+			Message: "spec.recovery has no effect: enough members have their data",
 		})
 	})
 	env.operator = func(client.Client) {}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -72,15 +71,13 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 	}
 }
 
-// "status" suggests a schedule only if the operator reports the risk NoBackup in the condition AtRisk.
+// "status" suggests a schedule only if the operator reports the risk NoBackup.
 func TestStatusNamesTheCommandIfThereIsNoBackup(t *testing.T) {
 	s := demoState(3)
 	if out, err := (testEnv{state: s}).run(t, "status", "demo"); err != nil || !strings.Contains(out, "Backup     none yet") {
 		t.Errorf("without the risk NoBackup: %v\n%s", err, out)
 	}
-	meta.SetStatusCondition(&s.Cluster.Status.Conditions, metav1.Condition{
-		Type: v1alpha2.ConditionAtRisk, Status: metav1.ConditionTrue, Reason: v1alpha2.ReasonRisksFound, Message: "NoBackup, PlainClients; ...",
-	})
+	s.Cluster.Status.Risks = []string{"NoBackup", "PlainClients"}
 	out, err := testEnv{state: s}.run(t, "status", "demo")
 	if err != nil {
 		t.Fatal(err)
@@ -100,9 +97,7 @@ func TestStatusSaysWhenTheFirstSnapshotComes(t *testing.T) {
 		"never, suspended": {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Spec.Suspend = true }, "Backup     none; take snapshots with: "},
 	} {
 		s := demoState(3)
-		meta.SetStatusCondition(&s.Cluster.Status.Conditions, metav1.Condition{
-			Type: v1alpha2.ConditionAtRisk, Status: metav1.ConditionTrue, Reason: v1alpha2.ReasonRisksFound, Message: "NoBackup; ...",
-		})
+		s.Cluster.Status.Risks = []string{"NoBackup"}
 		schedule := &v1alpha2.EtcdSnapshotSchedule{
 			Namespace: "default", Name: "nightly", CreationTimestamp: metav1.NewTime(now.Add(-time.Minute)),
 		}

@@ -288,5 +288,5 @@ func (a TrustedCAs) Short() string {
 
 func shortID(id string) string { return id[:min(len(id), 8)] }
 
-// UnfitForNewMembers ends the warning about a certificate that names only the current members. Released operators match this text.
+// UnfitForNewMembers ends the warning about a certificate that names only the current members.
 const UnfitForNewMembers = "the existing members work with this certificate, but new members may not"

@@ -114,7 +114,7 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		s.Notes = append(s.Notes, withheld)
 	}
 	s.Backup = backupOf(c, now)
-	s.Risks = observe.RecordedRisks(c)
+	s.Risks = c.Status.Risks
 	s.BackupMissing = slices.Contains(s.Risks, "NoBackup")
 	voters, healthy := 0, 0
 	for i := range st.Members {
