@@ -113,8 +113,8 @@ func ReachedPhase(c Cluster) RecoveryPhase {
 	return c.Recovery.Phase
 }
 
-// canAbortRecovery reports whether the previous members can still be resumed. The phase Stopping alone does not prove that: older operator
-// versions also went back from Forming to Stopping, when the previous members were already retired.
+// canAbortRecovery reports whether the previous members can still be resumed. The phase Stopping alone does not prove that: a stored
+// recovery may have gone back from Forming to Stopping, when the previous members were already retired.
 func (c Cluster) canAbortRecovery() bool {
 	isForming := !c.isFormed() && len(c.InitialMembers) > 0 && len(c.SetAside) > 0
 	isEarly := c.Recovery.Phase == RecoveryChecking || (c.Recovery.Phase == RecoveryStopping && !isForming)
@@ -369,8 +369,8 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 	return finishSuccessor(c)
 }
 
-// finishSuccessor bootstraps the cluster from the successor, which is usually verified by now. If the successor was lost, or an older
-// operator version began the recovery without one, a successor is prepared here, after the point of no return.
+// finishSuccessor bootstraps the cluster from the successor, which is usually verified by now. If the successor was lost, or the
+// stored recovery has none, a successor is prepared here, after the point of no return.
 func finishSuccessor(c Cluster) (Decision, bool) {
 	r := c.Recovery
 	_, hasSource := c.PlannedData()
@@ -385,7 +385,7 @@ func finishSuccessor(c Cluster) (Decision, bool) {
 }
 
 // startOver goes back to the phase Replacing if the first new member has lost its copy of the data before the cluster has formed. It also
-// does so if an older operator version created that member without verifying it, and the member gets no volume or node. No write is lost:
+// does so if that member exists without the record of a successor, and gets no volume or node. No write is lost:
 // no client has had access yet.
 func startOver(c Cluster) (Decision, bool) {
 	isFirst := func(m Member) bool { return slices.Contains(c.InitialMembers, m.Name) }

@@ -28,7 +28,7 @@ type Standby struct {
 	PendingSettings string // pending changes of settings that can only be applied before the first start
 	SourceChanged   bool   // PendingSettings includes spec.bootstrap, which says how to reach the archive
 	TLSPending      bool   // the certificates of spec.tls are not ready
-	OldPod          bool   // an older operator version created its Pod, which would overwrite the root password
+	OldPod          bool   // its Pod does not mount the declared users, and would overwrite the root password
 	Distrusts       bool   // its Pod holds the data in memory, and its CAs would reject the operator or new members
 
 	Compared bool   // its Pod has reported the primary's configuration for the PromotionCheck

@@ -94,8 +94,8 @@ func RenewStandby(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
 	delete(m.Annotations, v1alpha2.AnnotationTemplate) // recreate the Pod even if the template is unchanged
 }
 
-// ComparesAccess reports whether a standby's Pod compares spec.auth with the primary's users, and keeps the primary's root password. Pods
-// of older operator versions overwrite the password.
+// ComparesAccess reports whether a standby's Pod compares spec.auth with the primary's users, and keeps the primary's root password. A
+// running Pod that does not mount the declared users overwrites the password.
 func ComparesAccess(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
 		return v.Name == volumePromotion && v.Projected != nil && len(v.Projected.Sources) > 1
