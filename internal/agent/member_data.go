@@ -117,7 +117,7 @@ func linkSnapDir(t task.Task, dir string) error {
 }
 
 func (a *Agent) copyData(ctx context.Context, t task.Task, to string) (*task.MemberData, error) {
-	if !t.FromSender { // members created by older operator versions mount the source volume directly
+	if !t.FromSender { // the Pod mounts the source volume, as in a restore from retained volumes
 		from, err := a.memberDir(t)
 		if err != nil {
 			return nil, err
