@@ -36,12 +36,8 @@ func (m *defragOptions) prepareEtcdDefrag(ctx context.Context, kube client.Clien
 	if m.Pod != "" {
 		defrag.Spec.Members = []string{m.Pod}
 	}
-	trial := defrag.DeepCopy()
-	if err := kube.Create(ctx, trial, client.DryRunAll); err != nil {
+	if err := kube.Create(ctx, defrag.DeepCopy(), client.DryRunAll); err != nil {
 		return nil, fmt.Errorf("nothing was changed: cannot create an EtcdDefrag: %s", remote.ShortError(err))
-	}
-	if len(trial.Spec.Members) != len(defrag.Spec.Members) { // an older CRD prunes spec.members
-		return nil, errors.New("the operator is too old to defragment a single member: omit --pod")
 	}
 	return defrag, nil
 }

@@ -79,9 +79,7 @@ func (preview *recoveryPreview) newerDataWarning() string {
 	if data.Kind == v1alpha2.DataInArchive && !preview.isNewerThan(survivors) {
 		return fmt.Sprintf("%s may have newer data than the archive %s", strings.Join(survivors, " and "), data.Name)
 	}
-	ofMember := slices.ContainsFunc(survivors, func(name string) bool { return strings.HasSuffix(data.Name, name) })
-	looksLikeSnapshot := data.Kind == "" && !ofMember && len(preview.request.Volumes) == 0 // older operator versions set no kind
-	if data.Kind == v1alpha2.DataInSnapshot || looksLikeSnapshot {
+	if data.Kind == v1alpha2.DataInSnapshot {
 		return fmt.Sprintf("%s may have newer data than the snapshot %s", strings.Join(survivors, " and "), data.Name)
 	}
 	return ""

@@ -94,10 +94,8 @@ func (r *promoteOptions) run(ctx context.Context) error {
 		return fmt.Errorf("%[1]s is already promoted: see kubectl etcd status %[1]s", c.Name)
 	case !resource.IsStandby(c):
 		return fmt.Errorf("%[1]s is not a standby: see kubectl etcd status %[1]s", c.Name)
-	case p.Reached == nil:
+	case p.Reached == nil, p.Comparison == nil:
 		return fmt.Errorf("%s has no data yet: %s", c.Name, cmp.Or(p.Message, "the operator has not reported on it"))
-	case p.Comparison == nil:
-		return fmt.Errorf("the operator is older than this plugin: to promote %s, remove spec.standby from its manifest", c.Name)
 	}
 	p.Ended = p.Ended && r.Clock.Since(p.Reached.Time.Time) <= archive.EndLifetime // the status is stale if the operator is down
 	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), resource.OverwriteOf(c))

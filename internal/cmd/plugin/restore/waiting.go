@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -123,9 +122,6 @@ func (r *restoreOptions) setInitialData(ctx context.Context, seen *v1alpha2.Etcd
 		if err := kube.Patch(ctx, r.kube, c, trial, client.DryRunAll); err != nil {
 			return err
 		}
-		if r.hasOlderCRD(ctx, c) {
-			return r.setInitialDataInSpec(ctx, c, from)
-		}
 		decided := c.DeepCopy()
 		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, resource.InitialDataRequest(c, from, r.version))
 		if r.changesVersion(c) {
@@ -133,31 +129,4 @@ func (r *restoreOptions) setInitialData(ctx context.Context, seen *v1alpha2.Etcd
 		}
 		return kube.Patch(ctx, r.kube, c, decided, cli.FieldOwner)
 	})
-}
-
-// hasOlderCRD reports whether the operator is too old to read a data source from the annotation. The CRD of such a version
-// prunes restore.volumes, and then rejects the empty restore. A dry run detects this without permission to read CRDs.
-func (r *restoreOptions) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
-	trial := c.DeepCopy()
-	trial.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Volumes: &[]string{"any"}}}
-	err := r.kube.Patch(ctx, trial, client.MergeFrom(c), client.DryRunAll, client.FieldValidation(metav1.FieldValidationIgnore))
-	return err != nil && strings.Contains(err.Error(), "restore needs exactly one of")
-}
-
-// setInitialDataInSpec writes the data source to spec.bootstrap, for older operator versions. It refuses under GitOps, where a forced sync
-// of the earlier manifest would delete the cluster.
-func (r *restoreOptions) setInitialDataInSpec(ctx context.Context, c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
-	if tool := cli.GitOpsTool(c); tool != "" {
-		return fmt.Errorf("this operator reads the source only from spec.bootstrap, which %s manages: upgrade the operator and its CRDs, "+
-			"or set that field in Git and follow kubectl etcd status %s", tool, c.Name)
-	}
-	decided := c.DeepCopy()
-	decided.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: from}
-	decided.Spec.Version = cmp.Or(r.version, c.Spec.Version)
-	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(c.UID), true))
-	if err := kube.Patch(ctx, r.kube, c, decided, cli.FieldOwner); err != nil {
-		return err
-	}
-	r.note("the operator is older than this plugin, so the source is in spec.bootstrap: change your manifest too")
-	return nil
 }
