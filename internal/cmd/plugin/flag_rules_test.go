@@ -32,7 +32,7 @@ func TestEveryCommandFollowsTheRulesForFlags(t *testing.T) {
 			check(sub)
 		}
 		name := strings.TrimPrefix(cmd.CommandPath(), "kubectl etcd ")
-		if cmd.HasSubCommands() || cmd.IsAdditionalHelpTopicCommand() || cmd.Hidden || slices.Contains(runEtcdctl, name) {
+		if cmd.HasSubCommands() || cmd.IsAdditionalHelpTopicCommand() || slices.Contains(runEtcdctl, name) {
 			return
 		}
 		has := func(flag string) bool { return cmd.Flags().Lookup(flag) != nil }

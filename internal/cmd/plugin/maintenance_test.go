@@ -165,8 +165,6 @@ func TestHarmfulOrMalformedMaintenanceCommandsAreRefused(t *testing.T) {
 		"an unknown flag":                {demoState(3), nil, "top demo --intervall 3", "usage: kubectl etcd top"},
 		"an argument too many":           {demoState(3), nil, "move-leader demo demo-7x2kb", "usage: kubectl etcd move-leader"},
 		"alarm without list or disarm":   {demoState(3), nil, "alarm demo", "usage: kubectl etcd alarm disarm|list"},
-		"adding a member":                {demoState(3), nil, "add-member http://x:2380", "raise spec.replicas"},
-		"removing a member":              {demoState(3), nil, "remove-member 1234 -p demo-x", "etcd-operator.cozystack.io/replace=true"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, calls, err := recordRun(t, tc.state, tc.snapshots, strings.Fields(tc.args)...)

@@ -1,8 +1,6 @@
 package plugin
 
 import (
-	"errors"
-
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/access"
@@ -44,7 +42,6 @@ The argument is the name of a cluster, not of a Pod: NAME or etcdcluster/NAME.`,
 	root.AddCommand(restore.Commands(s)...)
 	root.AddCommand(access.Commands(s)...)
 	root.AddCommand(maintain.Commands(s)...)
-	root.AddCommand(replacedCommands()...)
 	root.SetFlagErrorFunc(addUsage)
 	acceptSpellings(root)
 	addUsageToArgs(root)
@@ -52,21 +49,4 @@ The argument is the name of a cluster, not of a Pod: NAME or etcdcluster/NAME.`,
 	width, _, _ := ui.TerminalSize(s.Out)
 	organizeHelp(root, width)
 	return root
-}
-
-// replacedCommands returns hidden commands for adding and removing members by hand, which would work against the operator. Each of them
-// only fails, with a message that says what to do instead.
-func replacedCommands() (all []*cobra.Command) {
-	for use, instead := range map[string]string{
-		"add-member": "the operator adds members: raise spec.replicas, for example with \"kubectl scale etcdcluster CLUSTER --replicas=5\"",
-		"leave": "the operator would replace a member that leaves: to scale down, lower spec.replicas, for example with " +
-			"\"kubectl scale etcdcluster CLUSTER --replicas=3\"",
-		"remove-member": "the operator would replace a removed member: to replace a member, use " +
-			"\"kubectl annotate etcdmember MEMBER etcd-operator.cozystack.io/replace=true\"; to scale down, lower spec.replicas",
-	} {
-		all = append(all, &cobra.Command{
-			Use: use, Hidden: true, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error { return errors.New(instead) },
-		})
-	}
-	return all
 }
