@@ -141,6 +141,13 @@ func TestAPlanNamesOrRefusesPlainObjectsAtALocationWithKeys(t *testing.T) {
 	}
 }
 
+func TestRestoreRefusesStoreFlagsWithoutALocation(t *testing.T) {
+	_, err := restoreEnv(nil).run(t, strings.Fields("restore other --from now --credentials s3")...)
+	if err == nil || !strings.Contains(err.Error(), "describe a store") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
 func TestAPointIsLeftToTheOperatorIfTheBucketIsOutOfReach(t *testing.T) {
 	st := withPoints(t, restoreEnv(nil))
 	st.folder = nil

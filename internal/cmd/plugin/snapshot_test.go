@@ -331,7 +331,7 @@ func TestCreateChecksTheFlagsForTheLocation(t *testing.T) {
 		"--to s3://":                         `"s3://" is not a location`,
 		"--to s3://b/k":                      "add --endpoint https://..., or --region for Amazon S3",
 		"--to pvc://c/d --endpoint http://x": "describe a store",
-		"--credentials other":                "add --to s3://bucket/prefix or --to pvc://claim/directory, because demo has no",
+		"--credentials other":                "describe a store",
 		"--like weekly":                      `no EtcdSnapshotSchedule "weekly" in namespace "default"`,
 		"":                                   "add --to s3://bucket/prefix or --to pvc://claim/directory, because demo has no",
 		"--to s3://b/k --region eu-west-1 --name x": "",

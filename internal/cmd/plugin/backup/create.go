@@ -165,11 +165,8 @@ func (c *createOptions) spec(ctx context.Context) (spec v1alpha2.EtcdSnapshotSpe
 		spec.Destination, err = c.Parse(c.to, nil)
 		return spec, err
 	}
-	if c.encryption != "" { // ignoring this flag would store the snapshot unencrypted
-		return spec, c.CheckUnused()
-	}
-	if unused := c.CheckUnused(); unused != nil { // only a warning, for compatibility: the first release ignored these flags
-		fmt.Fprintln(c.ErrOut, "warning:", unused)
+	if err := c.CheckUnused(); err != nil {
+		return spec, err
 	}
 	schedules, err := SchedulesOf(ctx, c.kube, c.cluster.Namespace, "")
 	if err != nil {

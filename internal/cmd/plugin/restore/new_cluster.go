@@ -197,11 +197,8 @@ func (r *restoreOptions) restoreSource(ctx context.Context) (*v1alpha2.RestoreSp
 	if r.kind == fromLocation {
 		return r.namedLocation()
 	}
-	if r.RequiresEncryption() {
-		return nil, r.CheckUnused()
-	}
-	if unused := r.CheckUnused(); unused != nil { // only a note, for compatibility: the first release ignored these flags
-		r.note("%s", unused)
+	if err := r.CheckUnused(); err != nil {
+		return nil, err
 	}
 	if r.kind == fromFile {
 		return r.describeFile()
