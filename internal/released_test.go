@@ -41,9 +41,9 @@ func (f formats) add(kind string, what ...any) {
 	f[kind+" "+strings.TrimSpace(fmt.Sprintln(what...))] = true
 }
 
-// TestReleasedFormatsStay collects the formats of the current code, and compares them with testdata/released.txt, which lists those of all
-// releases. The code may add formats. It must not drop one: that breaks existing clusters, volumes, snapshots, manifests, scripts or
-// programs, unless other code still understands the old format.
+// TestReleasedFormatsStay collects the formats of the current code, and compares them with testdata/released.txt. That file lists what
+// docs/compatibility.md promises, and what stored data and running Pods depend on. The code may add formats, but must not drop one.
+// -update also records constants that are neither, such as messages and the names of steps: remove those from its result.
 func TestReleasedFormatsStay(t *testing.T) {
 	f := formats{}
 	f.constants(t)
@@ -268,7 +268,7 @@ func (f formats) hashes() {
 }
 
 // launcher adds the exit codes and flags of the launcher, which starts etcd in a member's Pod, and its marker file, which says to which
-// member a volume belongs. It also adds the fields of snapshot tasks. Pods and volumes of earlier releases still use these.
+// member a volume belongs. It also adds the fields of snapshot tasks. Running Pods and stored volumes use these.
 func (f formats) launcher(t *testing.T) {
 	for _, r := range []launcher.Reason{
 		launcher.ForeignData, launcher.DataLost, launcher.DataUnreadable, launcher.RestoreFailed,
@@ -318,9 +318,7 @@ func (f formats) commands() {
 	o.AddFlags(flags, func(name string) string { f.add("variable", name); return "" })
 	flags.VisitAll(func(flag *pflag.Flag) { f.add("flag", "--"+flag.Name, flag.DefValue) })
 	metrics.New(describer(func(d *prometheus.Desc) {
-		metric := regexp.MustCompile(`help: ".*?", `).ReplaceAllString(d.String(), "")
-		f.add("metric", metric)
-		f.add("metric", strings.Replace(metric, ",etcd_cluster}", "}", 1)) // queries that do not know this label still work
+		f.add("metric", regexp.MustCompile(`help: ".*?", `).ReplaceAllString(d.String(), ""))
 	}))
 }
 
