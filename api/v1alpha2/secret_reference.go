@@ -21,8 +21,8 @@ type CASecretReference struct {
 	Key string `json:"key,omitempty"`
 }
 
-// keyedReference is a reference to one value of a Secret, as a manifest has it. The released Go type of such references has no key, so
-// the methods below keep the key in a field beside the reference. The command crd-compat adds it to the CRDs.
+// keyedReference is a reference to one value of a Secret, as a manifest has it. Go programs use LocalObjectReference for it, which has
+// no key, so the methods below keep the key in a field beside the reference. The command crd-compat adds it to the CRDs.
 //
 // +kubebuilder:object:generate=false
 type keyedReference struct {
