@@ -6,23 +6,26 @@ import (
 
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/controller/consistency"
 	"github.com/cozystack/etcd-operator/internal/controller/defrag"
+	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 )
 
 // controllerSpec describes a controller before it is wrapped and built.
 type controllerSpec struct {
-	name       string
+	name       string        // a label of its metrics
 	kind       client.Object // an empty object of the reconciled kind
 	reconciler reconcile.Reconciler
 	builder    builderFunc
 }
 
-// builderFunc sets up the watches and options of a controller.
-type builderFunc func(mgr ctrl.Manager, workers int) *ctrl.Builder
+// builderFunc sets up the watches of a controller. register adds its name and options.
+type builderFunc func(ctrl.Manager) *ctrl.Builder
 
 // controllerSpecs lists all controllers that the settings enable.
 func (o *Operator) controllerSpecs() []controllerSpec {
@@ -48,8 +51,7 @@ func (o *Operator) controllerSpecs() []controllerSpec {
 		{"lookout", clusters, o.SplitBrainDetector, o.SplitBrainDetector.Builder},
 	}
 	if o.settings.ProtectDefinitions {
-		oneWorker := func(mgr ctrl.Manager, _ int) *ctrl.Builder { return o.CRDProtection.Builder(mgr) }
-		all = append(all, controllerSpec{"definition", clusters, o.CRDProtection, oneWorker})
+		all = append(all, controllerSpec{"definition", clusters, o.CRDProtection, o.CRDProtection.Builder})
 	}
 	if p.Shard != nil {
 		all = append(all, controllerSpec{"shard", clusters, p.Shard, p.Shard.Builder})
@@ -58,8 +60,8 @@ func (o *Operator) controllerSpecs() []controllerSpec {
 }
 
 // watching gives a controller a source of events that the manager's cache lacks.
-func watching[S any](source S, with func(ctrl.Manager, int, S) *ctrl.Builder) builderFunc {
-	return func(mgr ctrl.Manager, workers int) *ctrl.Builder { return with(mgr, workers, source) }
+func watching[S any](source S, with func(ctrl.Manager, S) *ctrl.Builder) builderFunc {
+	return func(mgr ctrl.Manager) *ctrl.Builder { return with(mgr, source) }
 }
 
 // Controller is a reconciler for tests that run without a manager. It has the wrappers that need no work queue.
@@ -109,9 +111,21 @@ func (o *Operator) register(mgr ctrl.Manager, c controllerSpec) error {
 			return err
 		}
 	}
-	b := c.builder(mgr, o.settings.Workers)
+	b := c.builder(mgr).Named(c.name).WithOptions(o.optionsOf(c))
 	for _, s := range wrapped.sources {
 		b = b.WatchesRawSource(s)
 	}
 	return b.Complete(wrapped.outer)
+}
+
+// optionsOf returns the number of workers, the backoff and the timeout of a controller.
+func (o *Operator) optionsOf(c controllerSpec) controller.Options {
+	options := controller.Options{MaxConcurrentReconciles: o.settings.Workers, RateLimiter: requeue.RateLimiter()}
+	switch c.name {
+	case "consistency":
+		options.ReconciliationTimeout = consistency.ComparisonTimeout
+	case "definition":
+		options.MaxConcurrentReconciles = 1
+	}
+	return options
 }

@@ -1,38 +1,22 @@
 package operator
 
 import (
-	"os"
-	"path/filepath"
-	"regexp"
+	"reflect"
 	"slices"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-func TestEveryControllerInTheSourceIsListed(t *testing.T) {
-	files, err := filepath.Glob("../controller/*/*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	builder := regexp.MustCompile(`ControllerManagedBy\(mgr\)\.\s*Named\("([^"]+)"\)`)
-	var written []string
-	for _, file := range append(files, "../runtime/shard/reconciler.go") {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
+func TestEveryReconcilerOfTheOperatorIsRegistered(t *testing.T) {
+	o := operatorSeeing("", "")
+	for field, value := range reflect.ValueOf(o).Elem().Fields() {
+		if !field.IsExported() {
+			continue
 		}
-		for _, match := range builder.FindAllSubmatch(text, -1) {
-			written = append(written, string(match[1]))
+		r, isReconciler := reflect.TypeAssert[reconcile.Reconciler](value)
+		if isReconciler && !slices.ContainsFunc(o.controllerSpecs(), func(c controllerSpec) bool { return c.reconciler == r }) {
+			t.Errorf("controllerSpecs lacks %s, so it would never run", field.Name)
 		}
-	}
-	var listed []string
-	for _, c := range operatorSeeing("", "").Controllers() {
-		listed = append(listed, c.Name)
-	}
-	slices.Sort(written)
-	slices.Sort(listed)
-	if diff := cmp.Diff(written, listed); diff != "" {
-		t.Error(diff)
 	}
 }

@@ -2,10 +2,12 @@ package operator
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"testing"
+	"time"
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/workqueue"
@@ -17,6 +19,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
 func TestEveryControllerStaysInItsShard(t *testing.T) {
@@ -56,7 +59,9 @@ func TestOnlyExistingControllersAwaitALegacyAdoption(t *testing.T) {
 	}
 }
 
-func TestTheManagerCallsTheWrappedReconciler(t *testing.T) {
+// runInManager registers a controller, and reconciles one object with r until r calls stop.
+func runInManager(t *testing.T, name string, r func(ctx context.Context, stop func()) error) {
+	t.Helper()
 	api := httptest.NewServer(http.NotFoundHandler())
 	defer api.Close()
 	mgr, err := ctrl.NewManager(&rest.Config{Host: api.URL}, ctrl.Options{
@@ -69,19 +74,50 @@ func TestTheManagerCallsTheWrappedReconciler(t *testing.T) {
 		q.Add(requestFor("demo"))
 		return nil
 	})
-	c := controllerSpec{name: "sample", kind: &v1alpha2.EtcdCluster{}}
-	c.builder = func(mgr ctrl.Manager, _ int) *ctrl.Builder {
-		return ctrl.NewControllerManagedBy(mgr).WatchesRawSource(once).Named(c.name)
-	}
+	c := controllerSpec{name: name, kind: &v1alpha2.EtcdCluster{}}
+	c.builder = func(mgr ctrl.Manager) *ctrl.Builder { return ctrl.NewControllerManagedBy(mgr).WatchesRawSource(once) }
 	c.reconciler = reconcile.Func(func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
-		defer stop()
-		if ctx.Value(stopsIfDisabled{}) == nil {
-			t.Error("the reconciler runs without its wrappers")
-		}
-		return reconcile.Result{}, nil
+		return reconcile.Result{}, r(ctx, stop)
 	})
 	o := operatorSeeing("", "")
 	o.deps.process.Shard = nil
 	kubetest.Must(t, o.register(mgr, c))
 	kubetest.Must(t, mgr.Start(ctx))
+}
+
+func TestTheManagerCallsTheWrappedReconciler(t *testing.T) {
+	runInManager(t, "sample", func(ctx context.Context, stop func()) error {
+		defer stop()
+		if ctx.Value(stopsIfDisabled{}) == nil {
+			t.Error("the reconciler runs without its wrappers")
+		}
+		return nil
+	})
+}
+
+// The default backoff of controller-runtime begins with 5 ms. A slow machine only lengthens the wait, so it cannot fail this test.
+func TestTheManagerRetriesWithTheBackoffOfTheOperator(t *testing.T) {
+	var calls []time.Time
+	runInManager(t, "sample", func(_ context.Context, stop func()) error {
+		calls = append(calls, time.Now())
+		if len(calls) == 2 {
+			stop()
+		}
+		return errors.New("the API server is down")
+	})
+	if waited := calls[1].Sub(calls[0]); waited < requeue.FirstDelay {
+		t.Errorf("the retry came after %s, want at least %s", waited, requeue.FirstDelay)
+	}
+}
+
+func TestOnlyAComparisonHasItsOwnTimeout(t *testing.T) {
+	for name, want := range map[string]bool{"consistency": true, "cluster": false} {
+		runInManager(t, name, func(ctx context.Context, stop func()) error {
+			defer stop()
+			if _, has := ctx.Deadline(); has != want {
+				t.Errorf("%s has a deadline: %t, want %t", name, has, want)
+			}
+			return nil
+		})
+	}
 }

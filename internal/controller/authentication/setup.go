@@ -7,26 +7,22 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
-	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
 // Builder watches EtcdClusters, whose status says when members are healthy, and the operator's own Secrets. The Secrets that specs
 // name belong to users, so only their metadata is cached and watched.
-func (r *Reconciler) Builder(mgr ctrl.Manager, workers int, metadata cache.Cache) *ctrl.Builder {
+func (r *Reconciler) Builder(mgr ctrl.Manager, metadata cache.Cache) *ctrl.Builder {
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("authentication").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))).
-		WatchesRawSource(source.Kind(metadata, secretMetadata(), handler.TypedEnqueueRequestsFromMapFunc(r.clustersReferencing))).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+		WatchesRawSource(source.Kind(metadata, secretMetadata(), handler.TypedEnqueueRequestsFromMapFunc(r.clustersReferencing)))
 }
 
 func secretMetadata() *metav1.PartialObjectMetadata {

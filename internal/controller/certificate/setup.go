@@ -9,24 +9,20 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
-	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
 // Builder watches all objects with the label of a cluster. It also watches the metadata of all other Secrets, because specs may
 // name them. That needs the separate cache allSecrets: the cache of the manager contains only objects of the operator.
-func (r *Reconciler) Builder(mgr ctrl.Manager, workers int, allSecrets cache.Cache) *ctrl.Builder {
+func (r *Reconciler) Builder(mgr ctrl.Manager, allSecrets cache.Cache) *ctrl.Builder {
 	b := ctrl.NewControllerManagedBy(mgr).
-		Named("certificate").
 		For(&v1alpha2.EtcdCluster{}).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
 		WatchesRawSource(source.Kind(allSecrets, SecretMetadata(), handler.TypedEnqueueRequestsFromMapFunc(r.clustersReferencing)))
 	for _, o := range []client.Object{
 		&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Service{}, &corev1.PersistentVolumeClaim{},

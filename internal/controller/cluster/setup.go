@@ -7,7 +7,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -15,15 +14,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// Builder watches EtcdClusters and all objects that carry their label or belong to them. It reconciles up to workers clusters
-// at the same time, damaged ones first.
-func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+// Builder watches EtcdClusters and all objects that carry their label or belong to them. Damaged clusters are reconciled first.
+func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	b := ctrl.NewControllerManagedBy(mgr).
-		Named("cluster").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&v1alpha2.EtcdCluster{}, requeue.OnDamage(isDamaged, watch.Itself)).
-		Watches(&v1alpha2.EtcdMember{}, requeue.OnDamage(isDamaged, watch.ByCluster)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+		Watches(&v1alpha2.EtcdMember{}, requeue.OnDamage(isDamaged, watch.ByCluster))
 	for _, o := range []client.Object{
 		&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.PersistentVolumeClaim{}, &corev1.Service{}, &policyv1.PodDisruptionBudget{},
 	} {

@@ -22,7 +22,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -30,7 +29,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
 // Name is the name of the policy and of its binding.
@@ -58,13 +56,11 @@ func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	start := make(chan event.GenericEvent, 1)
 	start <- event.GenericEvent{Object: &v1alpha2.EtcdCluster{}}
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("definition").
 		Watches(&v1alpha2.EtcdCluster{}, enqueue, builder.WithPredicates(predicate.Funcs{
 			UpdateFunc: func(event.UpdateEvent) bool { return false },
 		})).
 		Watches(&v1alpha2.EtcdSnapshot{}, enqueue, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		WatchesRawSource(source.Channel(start, enqueue)).
-		WithOptions(controller.Options{RateLimiter: requeue.RateLimiter()})
+		WatchesRawSource(source.Channel(start, enqueue))
 }
 
 // Reconcile creates the policy, or deletes it if there is nothing to protect.

@@ -8,12 +8,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
 // IsInstalled reports whether the controllers of this package can run. Users may upgrade the operator before its
@@ -35,22 +33,18 @@ func IsInstalled(ctx context.Context, mgr ctrl.Manager, namespaces []string) (bo
 }
 
 // Builder watches EtcdDefrags and the members that they wait for.
-func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("defrag").
 		For(&v1alpha2.EtcdDefrag{}).
 		Watches(&v1alpha2.EtcdDefrag{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags)).
-		Watches(&v1alpha2.EtcdMember{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+		Watches(&v1alpha2.EtcdMember{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags))
 }
 
 // Builder watches EtcdDefragPolicies and their EtcdDefrags.
-func (r *PolicyReconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+func (r *PolicyReconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("defrag-policy").
 		For(&v1alpha2.EtcdDefragPolicy{}).
-		Owns(&v1alpha2.EtcdDefrag{}).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+		Owns(&v1alpha2.EtcdDefrag{})
 }
 
 // unfinishedDefrags returns all unfinished EtcdDefrags in the namespace of the changed object, because they may be waiting for it.

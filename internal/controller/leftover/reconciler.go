@@ -19,7 +19,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -28,7 +27,6 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
-	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
@@ -42,18 +40,16 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups=batch,resources=jobs,verbs=list;watch;delete
 
 // Builder watches objects without an owner: a backup tool may restore them before or after the EtcdCluster.
-func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	ownerless := builder.WithPredicates(predicate.NewPredicateFuncs(func(o client.Object) bool { return len(o.GetOwnerReferences()) == 0 }))
 	byCluster := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))
 	bySource := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSnapshotOf))
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("leftover").
 		For(&v1alpha2.EtcdCluster{}, builder.WithPredicates(predicate.AnnotationChangedPredicate{})).
 		Watches(&corev1.ConfigMap{}, byCluster, ownerless).
 		Watches(&corev1.Secret{}, byCluster, ownerless).
 		Watches(&corev1.Pod{}, bySource, ownerless).
-		Watches(&batchv1.Job{}, bySource, ownerless).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+		Watches(&batchv1.Job{}, bySource, ownerless)
 }
 
 // Reconcile reads from the API server only if the cache shows a leftover.

@@ -12,7 +12,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -26,18 +25,16 @@ import (
 )
 
 // Builder watches EtcdMembers, their Pods, volumes, certificates and nodes, and the annotation that disables
-// reconciling of their cluster. It reconciles up to workers members at the same time.
-func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+// reconciling of their cluster.
+func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	b := ctrl.NewControllerManagedBy(mgr).
-		Named("member").
 		For(&v1alpha2.EtcdMember{}).
 		Watches(&corev1.Pod{}, r.podHandler()).
 		Watches(&corev1.Pod{}, requeue.OnDamage(hasFailed, r.memberOfPod)).
 		Watches(&corev1.PersistentVolumeClaim{}, handler.EnqueueRequestsFromMapFunc(memberByLabel)).
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(memberByLabel)).
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.membersOf),
-			builder.WithPredicates(predicate.Or[client.Object](predicate.AnnotationChangedPredicate{}, promoted()))).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+			builder.WithPredicates(predicate.Or[client.Object](predicate.AnnotationChangedPredicate{}, promoted())))
 	if r.WatchNodes {
 		b = b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.membersOnNode), builder.WithPredicates(nodeChanged()))
 	}

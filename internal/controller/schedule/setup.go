@@ -7,7 +7,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -16,19 +15,16 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
 // Builder watches schedules, their snapshots, and the specs of their clusters. It also sees when a cluster gets data.
-func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("schedule").
 		For(&v1alpha2.EtcdSnapshotSchedule{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))).
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf),
-			builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.Funcs{UpdateFunc: getsData}))).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+			builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.Funcs{UpdateFunc: getsData})))
 }
 
 func getsData(e event.UpdateEvent) bool {
@@ -36,16 +32,14 @@ func getsData(e event.UpdateEvent) bool {
 }
 
 // Builder watches schedules, their snapshots, Pods and clusters, and the responses of their archivers.
-func (r *ArchiveReconciler) Builder(mgr ctrl.Manager, workers int, monitor source.Source) *ctrl.Builder {
+func (r *ArchiveReconciler) Builder(mgr ctrl.Manager, monitor source.Source) *ctrl.Builder {
 	bySchedule := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("archive").
 		For(&v1alpha2.EtcdSnapshotSchedule{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, bySchedule).
 		Watches(&corev1.Pod{}, bySchedule).
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf)).
-		WatchesRawSource(monitor).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+		WatchesRawSource(monitor)
 }
 
 // schedulesOf returns the schedules of a cluster.

@@ -7,31 +7,25 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
 // Builder watches EtcdSnapshots and their Jobs.
-func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("snapshot").
 		For(&v1alpha2.EtcdSnapshot{}).
-		Owns(&batchv1.Job{}).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+		Owns(&batchv1.Job{})
 }
 
 // Builder watches EtcdClusters, their EtcdSnapshots, and the specs of their schedules.
-func (r *LastSnapshotReconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+func (r *LastSnapshotReconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("last-snapshot").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(clusterRequest)).
-		Watches(&v1alpha2.EtcdSnapshotSchedule{}, handler.EnqueueRequestsFromMapFunc(clusterRequest)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+		Watches(&v1alpha2.EtcdSnapshotSchedule{}, handler.EnqueueRequestsFromMapFunc(clusterRequest))
 }
 
 func clusterRequest(_ context.Context, o client.Object) []reconcile.Request {

@@ -19,7 +19,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -31,7 +30,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
-	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -55,15 +53,13 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups="",resources=pods,verbs=get;list;watch;create;delete
 
 // Builder watches the EtcdClusters that were promoted.
-func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	promoted := predicate.NewPredicateFuncs(func(o client.Object) bool {
 		c, isCluster := o.(*v1alpha2.EtcdCluster)
 		return isCluster && c.Status.Promotion != nil
 	})
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("lookout"). // a label of its metrics
-		For(&v1alpha2.EtcdCluster{}, builder.WithPredicates(promoted)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
+		For(&v1alpha2.EtcdCluster{}, builder.WithPredicates(promoted))
 }
 
 // Reconcile ensures that the detector Pod is current, queries it, and updates the condition.

@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -138,22 +135,4 @@ func TestHangingClustersDoNotDelayOthers(t *testing.T) {
 		stop()
 		ended.Wait()
 	})
-}
-
-func TestEveryControllerUsesThisPackage(t *testing.T) {
-	setups, err := filepath.Glob("../../controller/*/setup.go")
-	if err != nil || len(setups) < 3 {
-		t.Fatalf("found %v: %v", setups, err)
-	}
-	for _, name := range setups {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, use := range []string{"RateLimiter: requeue.RateLimiter()", ") *ctrl.Builder {"} {
-			if !strings.Contains(string(text), use) {
-				t.Errorf("%s does not contain %s", name, use)
-			}
-		}
-	}
 }
