@@ -85,6 +85,9 @@ func (c *cluster) create(options ...option) {
 	for _, set := range options {
 		set(o)
 	}
+	if o.Spec.MemberReplacement.NodeLossGracePeriodSeconds != nil {
+		refuseInQuickSuite(c.t, "a grace period, which a busy machine may exceed")
+	}
 	c.secured.Store(o.Spec.TLS != nil && o.Spec.TLS.Client != nil)
 	c.Expect(testbed.Create(c.ctx, o)).To(gomega.Succeed())
 }

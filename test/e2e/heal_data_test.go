@@ -57,7 +57,7 @@ func TestMemberWithAnEmptiedVolumeIsReplaced(t *testing.T) {
 // killLeader kills etcd in the leading member, and waits until the cluster is Ready again.
 func (w *busyCluster) killLeader() {
 	w.t.Helper()
-	p := w.pod(w.leader())
+	p := w.pod(w.recentLeader())
 	w.Expect(bed.Signal(p, "etcd", syscall.SIGKILL)).To(gomega.Succeed())
 	w.await(p.Name+" has restarted", func() {
 		is := w.pod(p.Name).Status.ContainerStatuses[0]

@@ -61,8 +61,15 @@ func (c *cluster) memberIDs() map[string]string {
 	return ids
 }
 
-// leader returns the name of the leader.
+// leader returns the name of the leader, for a test whose result depends on it. The leader can change at any time.
 func (c *cluster) leader() string {
+	c.t.Helper()
+	refuseInQuickSuite(c.t, "which member leads")
+	return c.recentLeader()
+}
+
+// recentLeader returns the name of a member that has just led, for a test that also passes if it no longer does.
+func (c *cluster) recentLeader() string {
 	c.t.Helper()
 	var name string
 	c.await("the cluster has a leader", func() {
@@ -162,6 +169,7 @@ func exitCode(p *corev1.Pod) (code int32, message string) {
 // awaitEvent waits for an Event about the cluster with this reason.
 func (c *cluster) awaitEvent(reason string) {
 	c.t.Helper()
+	refuseInQuickSuite(c.t, "an Event, which may get lost")
 	c.await("event "+reason, func() {
 		out, err := testbed.Kubectl(c.t, "get", "events.events.k8s.io", "--namespace="+c.namespace, "-o",
 			fmt.Sprintf("jsonpath={.items[?(@.reason==%q)].regarding.name}", reason))

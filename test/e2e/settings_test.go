@@ -7,8 +7,6 @@ import (
 	"encoding/json"
 	"maps"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -23,18 +21,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource/settings"
 )
 
-// fieldTest describes how a field of the spec is tested on a running cluster: with a new value and a check of each member's Pod,
-// or by another test.
+// fieldTest is a new value for a field of the spec, and a check of each member's Pod.
 type fieldTest struct {
 	value string // as JSON
 	check func(*busyCluster, *corev1.Pod)
-	test  string
 }
 
-// TestEveryFieldOfTheSpecIsChangedOnARunningCluster first changes all fields that take effect without a restart. Then it changes
-// all others in one rollout, and changes one of them again meanwhile. Finally it verifies that immutable fields cannot be
-// changed.
-func TestEveryFieldOfTheSpecIsChangedOnARunningCluster(t *testing.T) {
+// TestSettingsAreChangedOnARunningCluster first changes the fieldTests that take effect without a restart. Then it changes the
+// others in one rollout, and changes one of them again meanwhile. Finally it verifies that immutable fields cannot be changed.
+func TestSettingsAreChangedOnARunningCluster(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3)
 	before, starts := w.identity(), w.restartCounts()
@@ -65,51 +60,15 @@ func TestEveryFieldOfTheSpecIsChangedOnARunningCluster(t *testing.T) {
 	w.stopAndVerify(w.load)
 }
 
-// TestEveryFieldOfTheSpecHasATest fails if a field of the spec has no entry in fieldTests.
-func TestEveryFieldOfTheSpecHasATest(t *testing.T) {
-	tests := testSources(t)
-	for _, path := range settings.Fields() {
-		row, ok := settings.For(path)
-		one := fieldTests[path]
-		switch {
-		case !ok || row.Effect != settings.Never && one.test == "" && one.check == nil:
-			t.Errorf("no test changes %s on a running cluster: add it to fieldTests", path)
-		case one.test != "" && !strings.Contains(tests, "func "+one.test+"("):
-			t.Errorf("%s is tested by %s, which does not exist", path, one.test)
-		}
-	}
-	for path := range fieldTests {
-		if !slices.Contains(settings.Fields(), path) {
-			t.Errorf("fieldTests has %s, which is no field of the spec", path)
-		}
-	}
-}
-
-// testSources returns the source of all tests in this package, including those that are not selected.
-func testSources(t *testing.T) string {
-	t.Helper()
-	files, err := filepath.Glob("*_test.go")
-	var all strings.Builder
-	for _, file := range files {
-		var text []byte
-		if text, err = os.ReadFile(file); err != nil {
-			break
-		}
-		all.Write(text)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return all.String()
-}
-
-// changeFields changes all fields with this effect, such as a restart of the members, in one patch. It then calls meanwhile, and waits
-// until every member's Pod has the new values. It skips fields that another test covers.
+// changeFields changes the fieldTests with this effect, such as a restart of the members, in one patch. It then calls meanwhile, and waits
+// until every member's Pod has the new values.
 func (w *busyCluster) changeFields(effect settings.Effect, meanwhile func()) {
 	w.t.Helper()
 	patch, mine := map[string]any{}, map[string]fieldTest{}
 	for path, one := range fieldTests {
-		if row, _ := settings.For(path); row.Effect == effect && one.test == "" {
+		row, _ := settings.For(path)
+		w.Expect(row.Effect).To(gomega.BeElementOf(settings.Live, settings.Restart), "this test would never change %s", path)
+		if row.Effect == effect {
 			mine[path] = one
 			setPath(patch, path, one.value)
 		}

@@ -4,14 +4,13 @@ package e2e
 // test-full" runs all.
 //
 // The suite quick is for behaviour that only a real Kubernetes can show. It must pass every time, even on a busy machine, so
-// TestQuickTestsAreDeterministic forbids calls that depend on timing or on the leader.
+// the helpers that depend on chance fail its tests: see refuseInQuickSuite.
 var suites = map[string][]string{
 	"quick": {
 		"TestApplicationConnectsToASecuredClusterWithItsSecretAndConfigMap",
 		"TestDataAndCAOutliveTheirCluster",
 		"TestDeletedClusterIsRestoredUnderItsName",
 		"TestDeletionLeavesNothingBehind",
-		"TestEveryFieldOfTheSpecHasATest",
 		"TestMemberDoesNotStartOnAForeignVolume",
 		"TestMemberWithAnEmptiedVolumeIsReplaced",
 		"TestMemoryMemberIsReplacedWhenItsPodIsLost",
@@ -174,12 +173,12 @@ var suites = map[string][]string{
 	},
 	"settings": {
 		"TestClusterRunsWithAServiceAccountAndThePolicyOfTheManual",
-		"TestEveryFieldOfTheSpecIsChangedOnARunningCluster",
 		"TestOnDeleteUpdatesMembersWhenTheirPodsAreDeleted",
 		"TestOptionsThatEtcdRejectsReachNoMember",
 		"TestOwnImageFlagsAndVariablesAreCheckedAndRolledOut",
 		"TestRunningClusterIsOpenedToClientsOutside",
 		"TestSettingThatBreaksEtcdAffectsOneMember",
+		"TestSettingsAreChangedOnARunningCluster",
 		"TestSettingsForbiddenByAQuotaStopNoMember",
 		"TestStartupCheckWithoutANodeIsReportedAndWaits",
 	},

@@ -31,15 +31,15 @@ func parseTests(t *testing.T) map[string]*ast.File {
 	return files
 }
 
-// findTests returns all end-to-end tests.
-func findTests(t *testing.T) map[string]*ast.FuncDecl {
+// findTests returns the names of all end-to-end tests.
+func findTests(t *testing.T) map[string]bool {
 	t.Helper()
-	all := map[string]*ast.FuncDecl{}
+	all := map[string]bool{}
 	for name, file := range parseTests(t) {
 		for _, d := range file.Decls {
 			f, ok := d.(*ast.FuncDecl)
 			if ok && f.Recv == nil && strings.HasPrefix(f.Name.Name, "Test") && f.Name.Name != "TestMain" && name != "suites_test.go" {
-				all[f.Name.Name] = f
+				all[f.Name.Name] = true
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func TestEveryTestIsInOneSuite(t *testing.T) {
 	}
 	for suite, names := range suites {
 		for _, name := range names {
-			if all[name] == nil {
+			if !all[name] {
 				t.Errorf("suite %s lists %s, which does not exist", suite, name)
 			}
 			if in[name] != "" {
@@ -69,29 +69,34 @@ func TestEveryTestIsInOneSuite(t *testing.T) {
 	}
 }
 
-// TestQuickTestsAreDeterministic verifies that quick tests depend neither on which member leads, nor on how long something takes, nor on
-// Kubernetes Events, which may get lost.
-func TestQuickTestsAreDeterministic(t *testing.T) {
-	doubtful := []string{"Sleep", "Since", "leader", "makeLeader", "follower", "awaitEvent", "nodeGrace"}
-	all := findTests(t)
-	for _, name := range suites["quick"] {
-		ast.Inspect(all[name], func(n ast.Node) bool {
-			call, ok := n.(*ast.CallExpr)
-			if !ok {
-				return true
-			}
-			called := ""
-			switch f := call.Fun.(type) {
-			case *ast.Ident:
-				called = f.Name
-			case *ast.SelectorExpr:
-				called = f.Sel.Name
-			}
-			if slices.Contains(doubtful, called) {
-				t.Errorf("%s calls %s: move it to another suite, or choose members by their position in the list", name, called)
-			}
-			return true
-		})
+// reporter is the part of testing.T that refuseInQuickSuite needs.
+type reporter interface {
+	Name() string
+	Errorf(format string, args ...any)
+}
+
+// refuseInQuickSuite fails a test of the suite quick. A helper calls it if its result depends on chance.
+func refuseInQuickSuite(t reporter, dependsOn string) {
+	if test, _, _ := strings.Cut(t.Name(), "/"); slices.Contains(suites["quick"], test) {
+		t.Errorf("%s depends on %s: move it to another suite than quick", test, dependsOn)
+	}
+}
+
+type recordedTest struct {
+	name   string
+	failed bool
+}
+
+func (r *recordedTest) Name() string          { return r.name }
+func (r *recordedTest) Errorf(string, ...any) { r.failed = true }
+
+func TestOnlyQuickTestsAndTheirSubtestsMustNotDependOnChance(t *testing.T) {
+	for name, want := range map[string]bool{suites["quick"][0]: true, suites["quick"][0] + "/case": true, suites["heal"][0]: false} {
+		test := &recordedTest{name: name}
+		refuseInQuickSuite(test, "the leader")
+		if test.failed != want {
+			t.Errorf("%s has failed: %t, want %t", name, test.failed, want)
+		}
 	}
 }
 
