@@ -20,9 +20,8 @@ GOTESTSUM := $(TOOLS)/gotestsum
 TEST = GOGC=400 $(GOTESTSUM) --format $(or $(FORMAT),pkgname) --format-hide-empty-pkg --hide-summary skipped \
 	--post-run-command hack/require-tests.sh --jsonfile .testbed/logs/tests/$@.json --
 # Full runs bypass Go's test cache, which does not notice variables that a package reads before its tests begin.
-UNCACHED = $(if $(PLAN_FULL)$(SIMULATION_FULL)$(CONTRACT_FULL),-count=1)
-UNIT_PACKAGES := ./api/... ./cmd/... ./internal/... ./test/backuplife ./test/e2e/... ./test/features ./test/robustness/... ./test/wording
-ROBUSTNESS = $(TEST) -tags=$(TAGS),robustness -count=1 -timeout 6h ./test/robustness/
+UNCACHED = $(if $(PLAN_FULL)$(INTERRUPT_ALL)$(SIMULATION_FULL)$(CONTRACT_FULL),-count=1)
+UNIT_PACKAGES := ./api/... ./cmd/... ./internal/... ./test/backuplife ./test/e2e/... ./test/features ./test/robustness/...
 
 # The operator image that "make image" builds and "make deploy" installs.
 IMG ?= localhost/etcd-operator:dev
@@ -32,8 +31,12 @@ TREE ?= .
 COMMANDS ?= ...
 # More arguments for the chart, for example CHART_ARGS="--set replicas=1".
 CHART_ARGS ?=
-# More arguments for go test in e2e and bench.
+# More arguments for go test.
 ARGS ?=
+# The packages that "make test-unit" tests. By default, it tests all.
+PACKAGES ?=
+# A minor version of Kubernetes from conda-forge, for test-integration and test-kube.
+KUBE ?=
 
 comma := ,
 
@@ -132,7 +135,8 @@ verify-generate: $(TOOLS)/controller-gen $(TOOLS)/helm $(TOOLS)/chart-docs $(TOO
 	hack/verify-generate.sh
 
 .PHONY: lint
-lint: $(TOOLS)/golangci-lint ## Check the code against the size limits and dependency rules of .golangci.yml
+lint: $(TOOLS)/golangci-lint ## Check the wording and links of all text, and the code against the rules of .golangci.yml
+	go test ./test/wording
 	$(TOOLS)/golangci-lint run ./...
 	cd hack/tools/codegen && $(CURDIR)/$(TOOLS)/golangci-lint run ./...
 	cd hack/tools/release && $(CURDIR)/$(TOOLS)/golangci-lint run ./...
@@ -152,39 +156,24 @@ new-patches: ## Fail if etcd has a patch that the operator does not know, and pr
 	go run ./test/newpatches $$(go list -m -versions go.etcd.io/etcd/server/v3)
 
 .PHONY: test-unit
-test-unit: $(GOTESTSUM) ## Run the unit tests
-	$(TEST) -timeout 30m $(UNIT_PACKAGES)
+test-unit: $(GOTESTSUM) ## Run the unit tests, or those of PACKAGES="./internal/agent ./internal/pki"
+	$(TEST) $(UNCACHED) -timeout 1h $(or $(PACKAGES),$(UNIT_PACKAGES)) $(ARGS)
+ifeq ($(PACKAGES),)
 	go -C test/testbed test ./...
 	go -C hack/tools/release test -count=1 ./...
-
-.PHONY: test-plan
-test-plan: $(GOTESTSUM) ## Run the tests of the planner; PLAN_FULL=1 checks every cluster of up to five members, not a sample
-	$(TEST) $(UNCACHED) -timeout 30m ./internal/plan/...
-
-.PHONY: test-interruptions
-test-interruptions: $(GOTESTSUM) ## Interrupt the planner and the certificate controller in every case that the unit tests only sample
-	INTERRUPT_ALL=1 $(TEST) -count=1 -timeout 1h ./internal/plan/... ./internal/controller/certificate/
+endif
 
 .PHONY: test-simulation
 test-simulation: $(GOTESTSUM) ## Run the controllers against a fake API server and a strict fake etcd, with a fault at every write (SIMULATION_FULL=1: every kind of fault)
 	$(TEST) $(UNCACHED) -timeout $(if $(SIMULATION_FULL),5h,30m) ./test/simulation/... $(ARGS)
 
+KUBE_PROGRAMS := $(if $(KUBE),bin/kubernetes-$(KUBE)/bin)
+
 .PHONY: test-integration
-test-integration: $(GOTESTSUM) $(TESTBED) $(TOOLS)/helm ## Run the API and RBAC tests against a real kube-apiserver
+test-integration: $(GOTESTSUM) $(TESTBED) $(TOOLS)/helm $(KUBE_PROGRAMS:=/kubelet) ## Run the API and RBAC tests against a real kube-apiserver; KUBE=1.30 takes that version
 	$(TESTBED) build kube etcd-3.6.16
-	KUBEBUILDER_ASSETS=$(CURDIR)/.testbed/bin $(TEST) -count=1 ./test/integration/...
-
-# The kube-apiserver of the oldest Kubernetes that the operator supports.
-OLDEST_APISERVER ?= bin/kubernetes-1.30/bin/kube-apiserver
-
-bin/kubernetes-1.30/bin/kube-apiserver:
-	@type -P micromamba >/dev/null || { echo 'install micromamba, or set OLDEST_APISERVER to a kube-apiserver 1.30' >&2; exit 1; }
-	micromamba create --yes --prefix $(CURDIR)/bin/kubernetes-1.30 --override-channels --channel conda-forge kubernetes-server=1.30
-
-.PHONY: test-oldest-kube
-test-oldest-kube: $(OLDEST_APISERVER) ## Run the API and RBAC tests against kube-apiserver 1.30, from conda-forge or in OLDEST_APISERVER
-	$(abspath $<) --version | grep -F ' v1.30.'
-	TEST_ASSET_KUBE_APISERVER=$(abspath $<) $(MAKE) --no-print-directory test-integration
+	$(if $(KUBE),TEST_ASSET_KUBE_APISERVER=$(CURDIR)/$(KUBE_PROGRAMS)/kube-apiserver) KUBEBUILDER_ASSETS=$(CURDIR)/.testbed/bin \
+		$(TEST) -count=1 ./test/integration/...
 
 .PHONY: test-contract
 test-contract: $(GOTESTSUM) $(TESTBED) ## Run the tests that need real etcd: the behaviour that the operator relies on, the launcher, and snapshots in a real S3 server; CONTRACT_VERSIONS=3.5.35,3.7.5
@@ -225,38 +214,27 @@ test-cert-manager: $(TESTBED) ## Check that the testbed's cert-manager issues, r
 # The flags that all robustness targets pass to their tests.
 FAULT_FLAGS = -faults='$(FAULTS)' -seed=$(or $(SEED),1) $(if $(WORLDS),-worlds=$(WORLDS))
 
-robustness robustness-each: FORMAT := $(or $(FORMAT),standard-verbose)
-
 .PHONY: robustness-programs
 robustness-programs: $(TESTBED)
 	$(TESTBED) install
 	$(TESTBED) build kube etcd-3.5.35 etcd-3.6.16 etcd-3.7.5
 
-.PHONY: robustness
-robustness: $(GOTESTSUM) robustness-programs ## Inject random faults into clusters of etcd processes, and check that they heal; FAULTS="kind,..." SEED=1 N=40 (or MINUTES=30) WORLDS=5 ARGS=-v
-	$(ROBUSTNESS) $(ARGS) -args $(FAULT_FLAGS) -n=$(or $(N),40) -minutes=$(or $(MINUTES),0)
+.PHONY: robustness robustness-each robustness-report
+robustness: ## Inject random faults into clusters of etcd processes, and check that they heal; FAULTS="kind,..." SEED=1 N=40 (or MINUTES=30) WORLDS=5 ARGS=-v
+robustness-each: FAULT_FLAGS += -each ## The same with every kind of fault once; lists their names at the end
+robustness-report: MINUTES ?= 30
+robustness robustness-each robustness-report: FORMAT := $(or $(FORMAT),standard-verbose)
+robustness robustness-each robustness-report: $(GOTESTSUM) robustness-programs
+	$(TEST) -tags=$(TAGS),robustness -count=1 -timeout 6h ./test/robustness/ $(ARGS) \
+		-args $(FAULT_FLAGS) -n=$(or $(N),40) -minutes=$(or $(MINUTES),0)
 
 .PHONY: robustness-testbed
 robustness-testbed: ## Like "make robustness", but on real kubelets (make testbed-up deploy first)
 	$(MAKE) --no-print-directory e2e SUITE=faults MORE="$(FAULT_FLAGS) -n=$(or $(N),30)"
 
-.PHONY: robustness-each
-robustness-each: $(GOTESTSUM) robustness-programs ## Like "make robustness", but with every kind of fault once; lists their names at the end
-	$(ROBUSTNESS) -args -each $(FAULT_FLAGS)
-
-# Earlier names of two suites, which still work.
-.PHONY: robustness-ci e2e-lasting
-robustness-ci: robustness-each
-e2e-lasting:
-	$(MAKE) --no-print-directory e2e ARGS="-run TestCertificatesOfMinutes $(ARGS)"
-
 .PHONY: robustness-bugs
 robustness-bugs: robustness-programs ## Put bugs into the operator, one at a time, and check that the tests catch each
 	PLAN_FULL=1 go test -tags=$(TAGS),bugs -count=1 -timeout 3h -v ./test/robustness/bugs/ $(ARGS)
-
-.PHONY: robustness-report
-robustness-report: ## Inject faults for half an hour, and print the table for docs/reference/robustness.md
-	$(MAKE) --no-print-directory robustness MINUTES=$(or $(MINUTES),30)
 
 .PHONY: test-race
 test-race: $(GOTESTSUM) ## Run the unit tests and the simulation under the race detector (needs a C compiler)
@@ -265,19 +243,15 @@ test-race: $(GOTESTSUM) ## Run the unit tests and the simulation under the race 
 ##@ On a real Kubernetes
 
 .PHONY: testbed-build
-testbed-build: $(TESTBED) ## Build everything that the testbed and most tests need, without starting it
-	$(TESTBED) build all
-
-.PHONY: testbed-addons
-testbed-addons: $(TESTBED) ## Build the testbed's add-ons, which only some end-to-end tests need
-	$(TESTBED) build cert-manager vpa
+testbed-build: $(TESTBED) ## Build what the testbed and most tests need, without starting it; or PROGRAMS="cert-manager vpa"
+	$(TESTBED) build $(or $(PROGRAMS),all)
 
 # TESTBED_KUBERNETES is conda-forge, or a folder with ready-made programs. By default, the testbed compiles Kubernetes.
 CONDA_KUBERNETES := $(if $(filter conda-forge,$(TESTBED_KUBERNETES)),bin/kubernetes/bin/kubelet)
 KUBERNETES_FOLDER := $(or $(dir $(CONDA_KUBERNETES)),$(TESTBED_KUBERNETES))
 
-bin/kubernetes/bin/kubelet bin/kubernetes-1.30/bin/kubelet bin/kubernetes-1.34/bin/kubelet: bin/%/bin/kubelet:
-	@type -P micromamba >/dev/null || { echo 'install micromamba, or set TESTBED_KUBERNETES to a folder' >&2; exit 1; }
+bin/%/bin/kubelet:
+	@type -P micromamba >/dev/null || { echo 'install micromamba, or copy the programs of Kubernetes to $(@D)' >&2; exit 1; }
 	micromamba create --quiet --yes --prefix "$(CURDIR)/bin/$*" --override-channels --channel conda-forge \
 		kubernetes-{server,node,client}=$(or $(word 2,$(subst -, ,$*)),1.34)
 
@@ -300,22 +274,16 @@ deploy: ## Install the operator from this tree into the testbed, or the image IM
 
 # The quick suite needs fewer versions of etcd than the others.
 .PHONY: e2e
-e2e: $(GOTESTSUM) $(TESTBED) $(if $(filter monitoring all,$(subst $(comma), ,$(SUITE))),$(TOOLS)/prometheus/bin/prometheus) ## Run end-to-end tests on the testbed (make testbed-up deploy first): the quick ones, SUITE=heal,nodes or ARGS="-run TestScale"
+e2e: $(GOTESTSUM) $(TESTBED) $(if $(filter monitoring all,$(subst $(comma), ,$(SUITE))),$(TOOLS)/prometheus/bin/prometheus) ## Run end-to-end tests on the testbed (make testbed-up deploy first): the quick ones, SUITE=heal,nodes, SUITE=all or ARGS="-run TestScale"
 	[ -n "$${KUBECONFIG:-}" ] || $(TESTBED) up --with s3 --etcd 3.5.35,3.6.16$(if $(SUITE)$(ARGS),$(comma)3.6.14$(comma)3.6.18$(comma)3.7.4) \
 		$(if $(filter production year,$(subst $(comma), ,$(SUITE))),--profile=production)
 	@[ -n "$${KUBECONFIG:-}" ] || .testbed/bin/kubectl --kubeconfig .testbed/kubeconfig get crd etcdclusters.etcd-operator.cozystack.io >/dev/null || \
 		{ echo 'e2e: the operator is not installed: run "make deploy"' >&2; exit 1; }
 	$(TEST) -tags=$(TAGS),e2e -count=1 -parallel 32 -timeout 6h ./test/e2e/ $(ARGS) -args -suite=$(or $(SUITE),quick) $(MORE)
 
-.PHONY: e2e-full
-e2e-full: ## Run all end-to-end tests but that of IPv6, which takes hours
-	$(MAKE) --no-print-directory e2e SUITE=all
-
-.PHONY: test-kube-1.30 test-kube-1.34
-test-kube-1.30: ## Run the quick end-to-end tests on Kubernetes 1.30 from conda-forge, on an emptied testbed
-test-kube-1.34: ## The same on Kubernetes 1.34
-test-kube-1.30 test-kube-1.34: test-kube-%: bin/kubernetes-%/bin/kubelet
-	hack/test-platform.sh quick --kubernetes=$(<D)
+.PHONY: test-kube
+test-kube: $(KUBE_PROGRAMS:=/kubelet) ## Run the quick end-to-end tests on an emptied testbed with another Kubernetes: KUBE=1.30
+	hack/test-platform.sh quick --kubernetes=$(or $(KUBE_PROGRAMS),$(error set KUBE to a minor version of Kubernetes, such as 1.30))
 
 .PHONY: test-ipv6
 test-ipv6: $(CONDA_KUBERNETES) ## Create, heal, save and recover a cluster with IPv6 and another cluster domain, on an emptied testbed

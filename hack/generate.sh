@@ -49,6 +49,10 @@ cp hack/runbooks.tpl "$scratch/chart/templates/runbooks.yaml"
 hack/render-chart.sh --set podMonitor.members=true --show-only templates/runbooks.yaml "$scratch/chart" >"$scratch/runbooks.yaml"
 sed -e '1,/^page: |$/d' -e 's/^  //' "$scratch/runbooks.yaml" >docs/reference/alerts.md
 
+# The table of suites ends test/README.md.
+page=$(sed '/^<!-- Generated from hack\/suites.txt/q' test/README.md && echo && hack/suites.sh table)
+printf '%s\n' "$page" >test/README.md
+
 "$tools/crd-ref-docs" --source-path=api --config=hack/api-reference.yaml --renderer=markdown \
 	--output-path=docs/reference/api.md --log-level=ERROR
 # crd-ref-docs prints some markers as Go structs, and leaves placeholders such as <cluster> to be taken for HTML tags.

@@ -3,6 +3,7 @@
 #
 #   suites.sh change      runs the suites that the changes since BASE need; with DRY=1, only lists them with the reason
 #   suites.sh all         runs all suites, or only some, for example with ONLY="heal nodes"
+#   suites.sh table       prints what each suite proves, as Markdown
 #
 # Each end-to-end suite begins with an empty testbed. KEEP=1 keeps its state.
 set -euo pipefail
@@ -17,12 +18,12 @@ test_files() { # name
 		grep -lf - test/e2e/*_test.go | sed 's/.*/|^&$/' | tr -d '\n' || true
 }
 
-# suites calls a function for each suite, with its name, command and paths.
+# suites calls a function for each suite, with its name, command, paths and purpose.
 suites() { # function
-	local name command paths
-	while IFS=';' read -r -u 9 name command paths; do
+	local name command paths purpose
+	while IFS=';' read -r -u 9 name command paths purpose; do
 		case $name in '#'* | '') continue ;; esac
-		"$1" "$name" "${command# }" "${paths# }$(test_files "$name")"
+		"$1" "$name" "${command# }" "${paths# }$(test_files "$name")" "${purpose# }"
 	done 9<hack/suites.txt
 }
 
@@ -60,6 +61,11 @@ among() { # name, command: runs the suite if it is selected
 
 named() { wanted+=" $1"; }
 
+row() { # name, command, paths, purpose
+	[ -n "$4" ] || { echo "hack/suites.txt does not say what the suite $1 proves" >&2; exit 1; }
+	echo "| \`$1\` | $4 |"
+}
+
 failed=
 wanted=
 case ${1:-} in
@@ -84,8 +90,12 @@ all)
 	wanted=${ONLY:-$wanted}
 	suites among
 	;;
+table)
+	printf '%s\n' '| Suite | A pass shows |' '|---|---|'
+	suites row
+	;;
 *)
-	sed -n '2,7s/^# \{0,1\}//p' "$0" >&2
+	sed -n '2,8s/^# \{0,1\}//p' "$0" >&2
 	exit 2
 	;;
 esac

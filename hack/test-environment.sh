@@ -2,7 +2,7 @@
 # Sourced by the scripts that run tests, so that a pass always means the same. With these variables, a run would select other tests,
 # ignore failures ("make -i"), deploy before the testbed is up ("make -j") or use another cluster than the testbed.
 unset ARGS MORE SUITE CONTRACT_VERSIONS FAULTS N WORLDS CHART_ARGS MAKEFLAGS KUBECONFIG HELM4
-unset COMMANDS TESTBED_KUBERNETES TESTBED_ETCD
+unset COMMANDS PACKAGES KUBE TESTBED_KUBERNETES TESTBED_ETCD
 export TESTBED_PROFILE=fast
 
 # empty_testbed removes all that earlier tests have left in the testbed.

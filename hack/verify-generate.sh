@@ -3,7 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-generated=(api charts dist docs/reference internal/reasons)
+generated=(api charts dist docs/reference internal/reasons test/README.md)
 before=$(mktemp -d)
 trap 'rm -rf "$before"' EXIT
 

@@ -5,5 +5,5 @@
 // The part before the fault runs only once: the world is forked a few writes before the fault. SIMULATION_SEED chooses another order, and
 // SIMULATION_FULL=1 runs every kind of fault at each write.
 //
-// TestRandomHistories draws clusters from test/features, and lets random events happen to them. CONTRIBUTING.md says how to run more.
+// TestRandomHistories draws clusters from test/features, and lets random events happen to them. test/README.md says how to run more.
 package simulation

@@ -8,15 +8,15 @@ import (
 )
 
 func TestTheNightlyRunHasEverySuite(t *testing.T) {
-	suites := sourceFile(t, "hack/suites.txt") + "kube-1.99; make e2e; ^$\n"
+	suites := sourceFile(t, "hack/suites.txt") + "kube-1.99; make e2e; ^$; It works\n"
 	var names []string
 	for line := range strings.Lines(suites) {
 		name, _, ok := strings.Cut(line, ";")
 		if !ok || strings.HasPrefix(name, "#") {
 			continue
 		}
-		if slices.Contains(names, name) || strings.Count(line, ";") != 2 {
-			t.Errorf("the suite %s needs exactly one line with three columns", name)
+		if slices.Contains(names, name) || strings.Count(line, ";") != 3 {
+			t.Errorf("the suite %s needs exactly one line with four columns", name)
 		}
 		names = append(names, name)
 	}

@@ -9,7 +9,7 @@ import (
 func newSuitesRepository(t *testing.T) repository {
 	t.Helper()
 	return newRepository(t, map[string]string{
-		"hack/suites.txt":       "heal; make suite; ^plan/\nslow; make suite; ^$\n",
+		"hack/suites.txt":       "heal; make suite; ^plan/; Members heal\nslow; make suite; ^$; Time passes\n",
 		"test/e2e/suites.go":    "\t\"heal\": {\n\t\t\"TestHeal\",\n\t},\n",
 		"test/e2e/heal_test.go": "func TestHeal() {}\n",
 		"plan/next.go":          "package plan\n",
@@ -28,6 +28,17 @@ func TestAChangeSelectsItsSuites(t *testing.T) {
 		if out := newSuitesRepository(t).run("sh", "-c", change+"; BASE=HEAD DRY=1 hack/suites.sh change"); !strings.HasPrefix(out, want) {
 			t.Errorf("after %q, the output is %q, want %q", change, out, want)
 		}
+	}
+}
+
+func TestTheTableOfSuitesNeedsThePurposeOfEach(t *testing.T) {
+	r := newSuitesRepository(t)
+	if out := r.run("hack/suites.sh", "table"); !strings.HasSuffix(out, "| `heal` | Members heal |\n| `slow` | Time passes |\n") {
+		t.Errorf("the table is %q", out)
+	}
+	out, err := r.try("sh", "-c", "echo 'new; make suite; ^$' >>hack/suites.txt; hack/suites.sh table")
+	if err == nil || !strings.Contains(out, "what the suite new proves") {
+		t.Errorf("the result is %v, and the output %q", err, out)
 	}
 }
 
@@ -73,7 +84,7 @@ func TestAnInterruptedRunOfAllTestsIsReportedAsFailed(t *testing.T) {
 }
 
 func TestAllTestsRunWithoutASelection(t *testing.T) {
-	for _, name := range []string{"ARGS", "MORE", "SUITE", "CONTRACT_VERSIONS", "CHART_ARGS", "KUBECONFIG"} {
+	for _, name := range []string{"ARGS", "MORE", "SUITE", "CONTRACT_VERSIONS", "CHART_ARGS", "KUBECONFIG", "PACKAGES", "KUBE"} {
 		out, err := newSuitesRepository(t).try("env", name+"=some", `ACTION=test -z "$`+name+`"`, "hack/test.sh")
 		if err != nil {
 			t.Errorf("%s reaches the tests: %v: %s", name, err, out)
