@@ -9,10 +9,12 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -66,6 +68,7 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 	s.setVolumes(&c, now)
 	s.setAlarms(&c)
 	c.Consistency = s.buildConsistency(now)
+	s.setReported(&c, now)
 	c.FreeNodes = s.eligibleNodes
 	c.Versions = s.buildVersions(now)
 	c.Space = s.buildSpace()
@@ -88,6 +91,18 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 	s.setVolumeGrowth(&c, now)
 	c.UnknownMembers = s.unknownMembers()
 	return c
+}
+
+// setReported sets the facts that only the conditions in the status record.
+func (s *State) setReported(c *plan.Facts, now time.Time) {
+	conditions := s.Cluster.Status.Conditions
+	c.HasRolloutSlot = meta.IsStatusConditionTrue(conditions, v1alpha2.ConditionRollingOut)
+	c.WasQueued = resource.MessageWith(s.Cluster, v1alpha2.ConditionProgressing, reasons.AwaitingTurn) != ""
+	c.LacksCertManager = resource.MessageWith(s.Cluster, v1alpha2.ConditionTLSReady, reasons.CertManagerNotInstalled) != ""
+	if request := meta.FindStatusCondition(conditions, v1alpha2.ConditionComparisonRequested); request != nil {
+		c.Consistency.Requested = true
+		c.Consistency.RequestedAgo = timeSince(request.LastTransitionTime.Time, now)
+	}
 }
 
 func (s *State) setObjects(c *plan.Cluster) {

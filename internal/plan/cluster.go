@@ -82,9 +82,13 @@ type Cluster struct {
 	Activities   Activities
 	Autoscaling  *Autoscaling // nil if it is off
 
+	HasRolloutSlot bool // the status has the condition RollingOut
+	WasQueued      bool // the status says that the cluster waits for a concurrency slot
+
 	RefusedSteps []RefusedStep // steps that Kubernetes refused in this reconcile
 
 	TLSProblem        string // problem with the declared certificates that has to be repaired by hand; empty if there is none
+	LacksCertManager  bool   // that problem is that cert-manager is not installed
 	AuthPendingReason string // reason why authentication, users and roles do not match the spec yet; empty if they do
 
 	Alarms     []Alarm // alarms that etcd has raised

@@ -8,11 +8,38 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Condition is a Kubernetes condition without its type. This file computes Available, Degraded and Progressing.
-type Condition struct {
-	Holds   bool // its status is True
-	Reason  string
-	Message string
+// TypedCondition is a Condition of the cluster's status. One without a reason is absent from the status.
+type TypedCondition struct {
+	Type string // as in package v1alpha2
+	Condition
+	Unknown bool // its status is neither True nor False
+}
+
+// Conditions returns the conditions of a cluster after the decision d, in the order in which they are added to the status.
+func Conditions(c Cluster, d Decision) []TypedCondition {
+	available := Available(c)
+	degraded := Degraded(c)
+	isUnknown := c.IsQuorumUnknown()
+	if isUnknown {
+		degraded = available
+	}
+	recovering, _ := Recovering(c, d)
+	return []TypedCondition{
+		{Type: "RollingOut", Condition: rollingOut(c, d)},
+		{Type: "UpgradeReady", Condition: upgradeReady(c)},
+		{Type: "Progressing", Condition: progressing(c, d)},
+		{Type: "Available", Condition: available, Unknown: isUnknown},
+		{Type: "Degraded", Condition: degraded, Unknown: isUnknown},
+		{Type: "QuotaNearVolumeSize", Condition: QuotaNearVolumeSize(c.Space)},
+		{Type: "MembersSlow", Condition: MembersSlow(c)},
+		{Type: "CustomizationIgnored", Condition: c.StartupCheck.Ignored},
+		{Type: "VolumeGrowthBlocked", Condition: VolumeGrowthBlocked(c)},
+		{Type: "SmallVolume", Condition: SmallVolume(c.Space)},
+		{Type: "EvenSize", Condition: evenSize(c)},
+		{Type: "SpareReady", Condition: SpareReady(c)},
+		{Type: "ComparisonRequested", Condition: comparisonRequested(c, d)},
+		{Type: "Recovering", Condition: recovering},
+	}
 }
 
 // Available reports whether the cluster serves linearizable reads and writes.
@@ -25,6 +52,8 @@ func Available(c Cluster) Condition {
 		return Condition{false, reasons.Paused, "the cluster is paused"}
 	case c.Recovery.HasStopped():
 		return Condition{false, reasons.Recovering, "the cluster is being recovered"}
+	case !c.isFormed() && c.LacksCertManager && !c.Standby.Wanted: // no member starts without certificates
+		return Condition{false, reasons.CertManagerNotInstalled, c.TLSProblem}
 	case !c.isFormed():
 		return formingCondition(c)
 	case c.Lacks(ClientService):
@@ -37,15 +66,6 @@ func Available(c Cluster) Condition {
 		return Condition{true, reasons.QuorumAvailable, counts + memberProblems(c.Members)}
 	}
 	return noQuorumCondition(c, counts)
-}
-
-// ExplainedBy returns cause instead of v if the cluster has not formed and cert-manager is missing: no member starts without certificates,
-// so that is the better explanation. cause is the TLSReady condition.
-func (v Condition) ExplainedBy(cause Condition) Condition {
-	if cause.Reason != reasons.CertManagerNotInstalled || (v.Reason != reasons.Bootstrapping && v.Reason != reasons.BootstrapFailed) {
-		return v
-	}
-	return Condition{false, cause.Reason, cause.Message}
 }
 
 // alarmCondition reports which alarm stops writes.
@@ -125,8 +145,8 @@ func isGrowing(c Cluster) bool {
 // IsDataUnusable reports whether m cannot use its data.
 func IsDataUnusable(m Member) bool { return m.DataUnusable() || m.Lost }
 
-// Progressing reports whether the cluster moves towards its spec.
-func Progressing(c Cluster, d Decision) Condition {
+// progressing reports whether the cluster moves towards its spec.
+func progressing(c Cluster, d Decision) Condition {
 	switch {
 	case d.Status == progress.Ready && c.Want == 0:
 		return Condition{false, reasons.Paused, d.Message}
@@ -138,4 +158,13 @@ func Progressing(c Cluster, d Decision) Condition {
 		return Condition{false, reasons.DeadlineExceeded, fmt.Sprintf("no progress for %s: %s", c.ProgressDeadline, d.Message)}
 	}
 	return Condition{true, d.Reason, d.Message}
+}
+
+// evenSize warns of an even number of members.
+func evenSize(c Cluster) Condition {
+	if c.Want == 0 || c.Want%2 != 0 {
+		return Condition{}
+	}
+	return Condition{true, reasons.EvenSizeGainsNothing,
+		fmt.Sprintf("a cluster of %d members tolerates no more failures than one of %d: use an odd number", c.Want, c.Want-1)}
 }

@@ -54,19 +54,44 @@ func TestWhenAClusterIsDegraded(t *testing.T) {
 }
 
 func TestOnlyAMissingCertManagerExplainsAClusterThatHasNotFormed(t *testing.T) {
-	missing := Condition{Reason: "CertManagerNotInstalled", Message: "install cert-manager"}
-	forming := Available(Cluster{Want: 3})
-	overdue := Available(Cluster{Want: 3, SinceLastStep: time.Hour, ProgressDeadline: time.Minute})
-	formed := Available(Cluster{Want: 1, ClusterID: 1, Members: []Member{{Role: Voter, Health: Serves}}})
-	for _, v := range []Condition{forming, overdue} {
-		if got := v.ExplainedBy(missing); got != missing {
-			t.Errorf("%s: got %+v", v.Reason, got)
+	for reason, tc := range map[string]struct {
+		c         Cluster
+		explained bool
+	}{
+		"Bootstrapping":   {Cluster{Want: 3}, true},
+		"BootstrapFailed": {Cluster{Want: 3, SinceLastStep: time.Hour, ProgressDeadline: time.Minute}, true},
+		"Standby":         {Cluster{Want: 3, Standby: Standby{Wanted: true}}, false},
+		"QuorumHealthy":   {Cluster{Want: 1, ClusterID: 1, Members: []Member{{Role: Voter, Health: Serves}}}, false},
+	} {
+		tc.c.TLSProblem = "install cert-manager"
+		want := Available(tc.c)
+		if want.Reason != reason {
+			t.Errorf("%s: another problem with certificates is reported instead: %+v", reason, want)
 		}
-		if got := v.ExplainedBy(Condition{Reason: "SecretMissing"}); got != v {
-			t.Errorf("%s: another problem is reported instead: %+v", v.Reason, got)
+		if tc.explained {
+			want = Condition{Reason: "CertManagerNotInstalled", Message: "install cert-manager"}
+		}
+		tc.c.LacksCertManager = true
+		if got := Available(tc.c); got != want {
+			t.Errorf("%s: got %+v, want %+v", reason, got, want)
 		}
 	}
-	if got := formed.ExplainedBy(missing); got != formed || !got.Holds {
-		t.Errorf("a cluster that serves is reported as %+v", got)
+}
+
+func TestARequestForAComparisonLastsAnHourWhileAReplacementIsPlanned(t *testing.T) {
+	for name, tc := range map[string]struct {
+		request        Consistency
+		planned, holds bool
+	}{
+		"no request":        {Consistency{}, true, false},
+		"a recent request":  {Consistency{Requested: true, RequestedAgo: 59 * time.Minute}, true, true},
+		"an old request":    {Consistency{Requested: true, RequestedAgo: time.Hour}, true, false},
+		"nothing to follow": {Consistency{Requested: true}, false, false},
+	} {
+		c := Cluster{Want: 1, Consistency: tc.request, Members: []Member{{Role: Voter, Health: Serves}}}
+		c.Members[0].ReplacementRequested = tc.planned
+		if got := comparisonRequested(c, Decision{}); got.Holds != tc.holds {
+			t.Errorf("%s: got %+v", name, got)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
@@ -14,6 +15,9 @@ import (
 type Consistency struct {
 	// Pending means that there is no recent comparison, and the wait for one has not timed out.
 	Pending bool
+	// Requested means that the status has the condition ComparisonRequested. RequestedAgo is its age.
+	Requested    bool
+	RequestedAgo time.Duration
 	// Groups has the names of the voters with equal data, if there are several groups and none has a majority.
 	Groups [][]string
 	// GivenUp are the members that a user has annotated with replace=diverged.
@@ -46,10 +50,23 @@ func isReplacedByChoice(m Member) bool {
 	return worksWell && m.ReplacementRequested && isStaying(m) && !m.ReplacementRecorded
 }
 
-// HasPlannedReplacement reports whether a healthy voter is about to be replaced: on request, for its settings, or for its node.
-func HasPlannedReplacement(c Cluster) bool {
+// hasPlannedReplacement reports whether a healthy voter is about to be replaced: on request, for its settings, or for its node.
+func hasPlannedReplacement(c Cluster) bool {
 	_, _, moves := nextMove(c)
 	return (moves && !forbidsMoves(c)) || c.count(isReplacedByChoice) > 0 || c.count(c.mayReplaceForSettings) > 0
+}
+
+// requestLifetime is how long one data comparison stays valid for consecutive or queued planned replacements.
+const requestLifetime = time.Hour
+
+// comparisonRequested holds once a planned replacement has requested a comparison. The time of this condition starts a timeout.
+func comparisonRequested(c Cluster, d Decision) Condition {
+	lasts := c.Consistency.Requested && c.Consistency.RequestedAgo < requestLifetime && hasPlannedReplacement(c)
+	if !lasts && !d.RequestsComparison {
+		return Condition{}
+	}
+	return Condition{true, reasons.AwaitingComparison,
+		"a planned replacement has requested a comparison of the members' data: see status.consistency"}
 }
 
 func pendingComparison(c Cluster) string {

@@ -10,6 +10,8 @@
 //   - interrupt.go: may a member be unavailable now, for a restart, a defragmentation or a comparison?
 //   - evidence.go: which failures mean that a member is lost?
 //
+// Each feature computes its conditions in its own files. The table in conditions.go gives them their types and their order.
+//
 // The files of a feature begin with its name. So do its scenarios in testdata/next, and its files in observe, resource and the controllers:
 //
 //	bootstrap  a new cluster forms; restore, standby and legacy_adoption provide existing data

@@ -114,12 +114,19 @@ func needsRepair(m Member) bool {
 	return isStaying(m) && (m.OverridesOnDelete || needsPeerURL || m.LossReason != "" || m.Disk.TooSmall || isFull(m))
 }
 
-// IsRollingOut reports whether the cluster counts towards the limit of rollouts after d. was is the result of the previous reconcile.
-func IsRollingOut(c Cluster, d Decision, was bool) bool {
-	if d.Status == progress.Ready || d.Status == progress.Stalled || !hasLimitedRollout(c) {
-		return false
+// rollingOut holds while the cluster counts towards the limit of rollouts after d.
+func rollingOut(c Cluster, d Decision) Condition {
+	isActive := d.Status != progress.Ready && d.Status != progress.Stalled && hasLimitedRollout(c)
+	getsSlot := isRollout(d) && d.Reason != reasons.AwaitingTurn
+	if isActive && (c.HasRolloutSlot || hasRolloutBegun(c) || getsSlot) {
+		return Condition{true, reasons.RolloutBegun, "a new configuration is being rolled out"}
 	}
-	return was || hasRolloutBegun(c) || (isRollout(d) && d.Reason != reasons.AwaitingTurn)
+	return Condition{}
+}
+
+// LeavesQueue reports whether a queued rollout gets its slot with d. That restarts the progress deadline.
+func LeavesQueue(c Cluster, d Decision) bool {
+	return c.WasQueued && !c.HasRolloutSlot && rollingOut(c, d).Holds
 }
 
 // Rank orders the queued clusters, lowest first. 0 is for a cluster that waiting puts at risk.

@@ -68,7 +68,8 @@ func TestWhichChangesOfTheVersionHoldAPlace(t *testing.T) {
 			Input:   "a well leader recorded-template\nb well recorded-template\nc well recorded-template",
 		})
 		tc.change(&c.Versions)
-		if holds := IsRollingOut(c, Decision{Status: progress.Waiting}, true); holds != tc.holds {
+		c.HasRolloutSlot = true
+		if holds := rollingOut(c, Decision{Status: progress.Waiting}).Holds; holds != tc.holds {
 			t.Errorf("%s holds a place: %t", name, holds)
 		}
 	}

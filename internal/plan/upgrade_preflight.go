@@ -242,29 +242,32 @@ func FailingChecks(checks []Check) string {
 	return strings.Join(failing, "; ")
 }
 
-// UpgradeReady reports whether members may get the minor version that the spec asks for. Until they do, it also returns the checks. If the
-// spec asks for no other minor version, the condition has no reason.
-func UpgradeReady(c Cluster) (Condition, []Check) {
+// UpgradeChecks returns the checks that have to pass until members get the minor version that the spec asks for.
+func UpgradeChecks(c Cluster) []Check {
+	if c.Versions.Withheld.Version != "" || !ChooseRolloutTarget(c).Pending {
+		return nil
+	}
+	return Preflight(c)
+}
+
+// upgradeReady reports whether members may get the minor version that the spec asks for. It has no reason if they have it.
+func upgradeReady(c Cluster) Condition {
 	target := ChooseRolloutTarget(c)
 	v := c.Versions
-	var checks []Check
-	if target.Pending {
-		checks = Preflight(c)
-	}
-	failing := FailingChecks(checks)
+	failing := FailingChecks(UpgradeChecks(c))
 	switch {
 	case v.Withheld.Version != "":
-		return Condition{Reason: reasons.DowngradeNotAllowed, Message: explainWithheld(c)}, nil
+		return Condition{Reason: reasons.DowngradeNotAllowed, Message: explainWithheld(c)}
 	case target.Refusal != "":
-		return Condition{Reason: reasons.VersionRefused, Message: target.Refusal}, checks
+		return Condition{Reason: reasons.VersionRefused, Message: target.Refusal}
 	case v.Downgrade.Target != "":
-		return Condition{true, reasons.Downgrading, fmt.Sprintf("the downgrade to etcd %s is in progress", v.Downgrade.Target)}, checks
+		return Condition{true, reasons.Downgrading, fmt.Sprintf("the downgrade to etcd %s is in progress", v.Downgrade.Target)}
 	case failing != "":
-		return Condition{Reason: reasons.PreflightFailed, Message: failing}, checks
+		return Condition{Reason: reasons.PreflightFailed, Message: failing}
 	case target.Pending:
-		return Condition{true, reasons.Ready, "all checks pass"}, checks
+		return Condition{true, reasons.Ready, "all checks pass"}
 	case target.Kind != etcdversion.SameMinor:
-		return Condition{true, reasons.Changing, fmt.Sprintf("members are changing to etcd %s", v.Wanted)}, nil
+		return Condition{true, reasons.Changing, fmt.Sprintf("members are changing to etcd %s", v.Wanted)}
 	}
-	return Condition{}, nil
+	return Condition{}
 }

@@ -251,7 +251,7 @@ func TestMembersGetANewEnoughPatchFirst(t *testing.T) {
 			if tc.first == "" {
 				return
 			}
-			if ready, _ := UpgradeReady(tc.c); ready.Holds || !strings.Contains(ready.Message, "updated to etcd "+tc.first+" first") {
+			if ready := upgradeReady(tc.c); ready.Holds || !strings.Contains(ready.Message, "updated to etcd "+tc.first+" first") {
 				t.Errorf("the condition is %+v", ready)
 			}
 			if d := Next(tc.c); d.Rule == "preflight" {
@@ -267,7 +267,7 @@ func TestWaitForTheSnapshotNamesItsObstacle(t *testing.T) {
 	if d := Next(c); d.Reason != "AwaitingSnapshot" || !strings.HasSuffix(d.Message, "before etcd changes to 3.6.16: no node takes its Pod") {
 		t.Errorf("%s: %s", d.Reason, d.Message)
 	}
-	if _, checks := UpgradeReady(c); !strings.Contains(FailingChecks(checks), "s is being taken: no node takes its Pod") {
+	if checks := UpgradeChecks(c); !strings.Contains(FailingChecks(checks), "s is being taken: no node takes its Pod") {
 		t.Errorf("the checks are %+v", checks)
 	}
 }
@@ -349,7 +349,7 @@ func TestUpgradeReadyCondition(t *testing.T) {
 		{"an upgrade in progress", healthyCluster("3.6.16", "3.5.35", "3.6.16", "3.5.35"), "Changing", true, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			got, checks := UpgradeReady(tc.c)
+			got, checks := upgradeReady(tc.c), UpgradeChecks(tc.c)
 			if got.Reason != tc.reason || got.Holds != tc.holds || (len(checks) > 0) != tc.listed {
 				t.Errorf("%+v with %d checks", got, len(checks))
 			}

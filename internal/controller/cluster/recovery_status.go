@@ -11,26 +11,19 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
-	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
 // setRecovery sets the parts of the status that describe a quorum loss and a recovery.
 func setRecovery(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
-	conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, now.Time)
 	st.HighestRevision = highestRevision(s, st.HighestRevision)
 	st.Recovery = recoveryProgress(st, observed, now)
 	if r, leader := st.Recovery, s.Leader(); r != nil && r.Phase == v1alpha2.RecoveryStopping && leader != nil && leader.PVC != nil {
 		r.LeaderVolume = leader.PVC.Name
 	}
 	st.QuorumLoss = quorumLoss(s, observed, d, st, now)
-	v, obstacle := plan.Recovering(observed, d)
 	if st.Recovery != nil {
+		_, obstacle := plan.Recovering(observed, d)
 		st.Recovery.Obstacle = cmp.Or(v1alpha2.RecoveryObstacle(obstacle), v1alpha2.RecoveryUnhindered)
-	}
-	if v.Reason != "" {
-		conditions.Set(v1alpha2.ConditionRecovering, v.Holds, v.Reason, v.Message)
-	} else {
-		conditions.Remove(v1alpha2.ConditionRecovering)
 	}
 }
 

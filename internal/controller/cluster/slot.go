@@ -17,7 +17,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
-	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
@@ -66,7 +65,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observ
 
 // acquireSlot returns 0 if the cluster has the slot, and otherwise when to retry.
 func (r *Reconciler) acquireSlot(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster, kind plan.Slot) time.Duration {
-	if kind == plan.RolloutSlot && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
+	if kind == plan.RolloutSlot && observed.HasRolloutSlot {
 		return 0
 	}
 	var unreadySince time.Time
@@ -76,18 +75,6 @@ func (r *Reconciler) acquireSlot(ctx context.Context, c *v1alpha2.EtcdCluster, o
 	}
 	priority := precedence.OfCluster(kind.Rank(observed), unreadySince, r.Now())
 	return r.limiter(kind).TryAcquire(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), Priority: priority})
-}
-
-// setRollingOut sets the condition RollingOut while a rollout holds its slot. Leaving the queue restarts the progress deadline.
-func setRollingOut(st *v1alpha2.EtcdClusterStatus, observed *plan.Cluster, d plan.Decision, conditions condition.Writer, now time.Time) {
-	was := meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionRollingOut)
-	is := plan.IsRollingOut(*observed, d, was)
-	conditions.SetWhile(v1alpha2.ConditionRollingOut, is, reasons.RolloutBegun, "a new configuration is being rolled out")
-	last := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionProgressing)
-	if is && !was && last != nil && last.Reason == reasons.AwaitingTurn {
-		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
-		observed.SinceLastStep = 0
-	}
 }
 
 // RunningRollouts returns the clusters of a shard that are rolling out settings, or restarting a container.

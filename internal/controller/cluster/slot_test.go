@@ -51,6 +51,9 @@ func (f *fleet) pass(i int, observed plan.Cluster) bool {
 	if last := c.Status.LastProgressTime; last != nil {
 		observed.SinceLastStep = f.clock.Since(last.Time)
 	}
+	recorded := observe.BuildCluster(&observe.State{Cluster: c}, f.Now())
+	observed.HasRolloutSlot = recorded.HasRolloutSlot
+	observed.WasQueued = recorded.WasQueued
 	d := f.decide(f.t.Context(), c, observed)
 	if step, ok := d.Step.(plan.RecordReplacement); ok {
 		f.record(i, step.Reason)

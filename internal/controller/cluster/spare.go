@@ -8,17 +8,10 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
-// setSpare sets status.spare and the condition SpareReady.
+// setSpare sets status.spare.
 func setSpare(s *observe.State, observed plan.Cluster, st *v1alpha2.EtcdClusterStatus, now time.Time) {
-	conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, now)
-	if v := plan.SpareReady(observed); v.Reason != "" {
-		conditions.Set(v1alpha2.ConditionSpareReady, v.Holds, v.Reason, v.Message)
-	} else {
-		conditions.Remove(v1alpha2.ConditionSpareReady)
-	}
 	p, exists := observed.Spare.Current()
 	var before v1alpha2.MemberSummary
 	if st.Spare != nil && st.Spare.Name == p.Name {

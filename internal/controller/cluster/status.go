@@ -2,13 +2,11 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	"k8s.io/apimachinery/pkg/api/meta"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -114,11 +112,15 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	if d.Advances() || old.ObservedGeneration != st.ObservedGeneration {
 		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
 	}
-	setRollingOut(&st, &observed, d, conditions, now)
+	if plan.LeavesQueue(observed, d) {
+		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
+		observed.SinceLastStep = 0
+	}
 	st.HeldUp = plan.IsBlocked(observed, d)
-	setConditions(&st, observed, d, conditions)
+	st.CopiedFrom = s.CopiedFrom()
+	setConditions(conditions, plan.Conditions(observed, d))
+	setUpgradeChecks(&st, observed)
 	setSpare(s, observed, &st, now)
-	setConsistency(s, observed, d, &st, now)
 	setJoin(s, observed, d, &st, metav1.NewTime(now.Truncate(time.Second)))
 	setRecovery(s, observed, d, &st, metav1.NewTime(now.Truncate(time.Second)))
 	correctFutureTimes(&st, metav1.NewTime(now))
@@ -213,40 +215,18 @@ func countMembers(observed plan.Cluster) (ready, updated, broken int32) {
 	return ready, updated, broken
 }
 
-// setConditions sets the conditions that describe the health of the cluster and its progress. It also records the checks for an upgrade in
-// status.rollout.
-func setConditions(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, d plan.Decision, conditions condition.Writer) {
-	if ready := upgradeReadiness(st, observed); ready.Reason != "" {
-		conditions.Set(v1alpha2.ConditionUpgradeReady, ready.Holds, ready.Reason, ready.Message)
-	} else {
-		conditions.Remove(v1alpha2.ConditionUpgradeReady)
-	}
-	progressing := plan.Progressing(observed, d)
-	conditions.Set(v1alpha2.ConditionProgressing, progressing.Holds, progressing.Reason, progressing.Message)
-	available := plan.Available(observed)
-	if tls := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionTLSReady); tls != nil {
-		available = available.ExplainedBy(plan.Condition{Reason: tls.Reason, Message: tls.Message})
-	}
-	if degraded := plan.Degraded(observed); observed.IsQuorumUnknown() {
-		for _, kind := range []string{v1alpha2.ConditionAvailable, v1alpha2.ConditionDegraded} {
-			conditions.Put(metav1.Condition{Type: kind, Status: metav1.ConditionUnknown, Reason: available.Reason, Message: available.Message})
+// setConditions publishes the conditions of the planner.
+func setConditions(conditions condition.Writer, all []plan.TypedCondition) {
+	for _, c := range all {
+		switch {
+		case c.Reason == "":
+			conditions.Remove(c.Type)
+		case c.Unknown:
+			conditions.Put(metav1.Condition{Type: c.Type, Status: metav1.ConditionUnknown, Reason: c.Reason, Message: c.Message})
+		default:
+			conditions.Set(c.Type, c.Holds, c.Reason, c.Message)
 		}
-	} else {
-		conditions.Set(v1alpha2.ConditionAvailable, available.Holds, available.Reason, available.Message)
-		conditions.Set(v1alpha2.ConditionDegraded, degraded.Holds, degraded.Reason, degraded.Message)
 	}
-	quota := plan.QuotaNearVolumeSize(observed.Space)
-	conditions.SetWhile(v1alpha2.ConditionQuotaNearVolumeSize, quota.Holds, quota.Reason, quota.Message)
-	slow := plan.MembersSlow(observed)
-	conditions.SetWhile(v1alpha2.ConditionMembersSlow, slow.Holds, slow.Reason, slow.Message)
-	ignored := observed.StartupCheck.Ignored
-	conditions.SetWhile(v1alpha2.ConditionCustomizationIgnored, ignored.Holds, ignored.Reason, ignored.Message)
-	growth := plan.VolumeGrowthBlocked(observed)
-	conditions.SetWhile(v1alpha2.ConditionVolumeGrowthBlocked, growth.Holds, growth.Reason, growth.Message)
-	small := plan.SmallVolume(observed.Space)
-	conditions.SetWhile(v1alpha2.ConditionSmallVolume, small.Holds, small.Reason, small.Message)
-	conditions.SetWhile(v1alpha2.ConditionEvenSize, observed.Want > 0 && observed.Want%2 == 0, v1alpha2.ReasonEvenSizeGainsNothing,
-		fmt.Sprintf("a cluster of %d members tolerates no more failures than one of %d: use an odd number", observed.Want, observed.Want-1))
 }
 
 // recentReplacements returns the recorded replacements that still count: those of the last hour, and those that have

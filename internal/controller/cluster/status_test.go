@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -119,6 +120,23 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 				t.Errorf("Available is %s (%s), want %s", got.Status, got.Reason, tc.available)
 			}
 		})
+	}
+}
+
+// The planner cannot import the API, so it spells the types itself.
+func TestThePlannerNamesItsConditionsAsTheAPIDoes(t *testing.T) {
+	want := []string{
+		v1alpha2.ConditionRollingOut, v1alpha2.ConditionUpgradeReady, v1alpha2.ConditionProgressing, v1alpha2.ConditionAvailable,
+		v1alpha2.ConditionDegraded, v1alpha2.ConditionQuotaNearVolumeSize, v1alpha2.ConditionMembersSlow,
+		v1alpha2.ConditionCustomizationIgnored, v1alpha2.ConditionVolumeGrowthBlocked, v1alpha2.ConditionSmallVolume,
+		v1alpha2.ConditionEvenSize, v1alpha2.ConditionSpareReady, v1alpha2.ConditionComparisonRequested, v1alpha2.ConditionRecovering,
+	}
+	var got []string
+	for _, c := range plan.Conditions(healthyCluster(3), plan.Decision{}) {
+		got = append(got, c.Type)
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

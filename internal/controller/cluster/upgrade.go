@@ -26,12 +26,10 @@ func (r *Reconciler) takeSnapshot(ctx context.Context, s *observe.State) error {
 	return nil
 }
 
-// upgradeReadiness writes the checks that must pass before a change of etcd's minor version into st.Rollout.Checks, and returns their
-// verdict for the condition UpgradeReady.
-func upgradeReadiness(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster) plan.Condition {
-	verdict, list := plan.UpgradeReady(observed)
+// setUpgradeChecks sets status.rollout.checks.
+func setUpgradeChecks(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster) {
 	var checks []v1alpha2.RolloutCheck
-	for _, c := range list {
+	for _, c := range plan.UpgradeChecks(observed) {
 		checks = append(checks, v1alpha2.RolloutCheck{Name: c.Name, OK: c.OK, Message: c.Message})
 	}
 	if st.Rollout == nil {
@@ -39,5 +37,4 @@ func upgradeReadiness(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster) pla
 	}
 	st.Rollout.Checks = checks
 	clearEmptyRollout(st)
-	return verdict
 }
