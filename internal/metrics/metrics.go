@@ -139,15 +139,13 @@ func (m *Metrics) SetCluster(key types.NamespacedName, c plan.Cluster) {
 		c.Want = 0 // as in a pause, so that alerts about missing members stay silent
 	}
 	m.fitness.set(key, c)
-	ready, broken := 0, 0
+	ready := 0
 	for _, member := range c.Members {
 		if member.Ready && member.Role == plan.Voter {
 			ready++
 		}
-		if plan.IsDataUnusable(member) {
-			broken++
-		}
 	}
+	broken := plan.CountMembers(c).Broken
 	for state, n := range map[string]int{"wanted": c.Want, "healthy": c.HealthyVoters(), "ready": ready, "broken": broken} {
 		m.members.WithLabelValues(valuesOf(key, state)...).Set(float64(n))
 	}

@@ -104,7 +104,7 @@ func formingCondition(c Cluster) Condition {
 func Degraded(c Cluster) Condition {
 	n := c.Voters()
 	healthy := c.HealthyVoters()
-	broken := c.membersThat(IsDataUnusable)
+	broken := c.membersThat(isDataUnusable)
 	switch {
 	case len(broken) > 0:
 		return Condition{true, reasons.MembersBroken,
@@ -141,9 +141,6 @@ func degradedWhileForming(c Cluster) Condition {
 func isGrowing(c Cluster) bool {
 	return c.Voters() > 0 && len(c.RecentReplacements) == 0 && !c.isOverdue()
 }
-
-// IsDataUnusable reports whether m cannot use its data.
-func IsDataUnusable(m Member) bool { return m.DataUnusable() || m.Lost }
 
 // progressing reports whether the cluster moves towards its spec.
 func progressing(c Cluster, d Decision) Condition {

@@ -141,7 +141,8 @@ func publishStatus(s *observe.State, ago time.Duration) {
 	available, degraded := plan.Available(seen), plan.Degraded(seen)
 	set(v1alpha2.ConditionAvailable, available.Holds, available.Reason, available.Message)
 	set(v1alpha2.ConditionDegraded, degraded.Holds, degraded.Reason, degraded.Message)
-	st.Members, st.Leader, st.Version, st.ReadyMembers, st.UpdatedMembers = nil, "", "3.7.3", 0, 0
+	st.Members, st.Leader, st.Version, st.UpdatedMembers = nil, "", "3.7.3", 0
+	st.ReadyMembers = int32(plan.CountMembers(seen).Ready)
 	if l := s.Leader(); l != nil {
 		st.Leader = l.Object.Name
 	}
@@ -155,9 +156,6 @@ func publishStatus(s *observe.State, ago time.Duration) {
 			line.Version, line.RaftIndexLag = a.Version, new(int64(0))
 			line.DBSize = apiresource.NewQuantity(a.DBSize, apiresource.BinarySI)
 			line.DBSizeInUse = apiresource.NewQuantity(a.DBSizeInUse, apiresource.BinarySI)
-		}
-		if p.Role == plan.Voter && p.Healthy() && p.Ready {
-			st.ReadyMembers++
 		}
 		if len(status.PendingChanges(s.Cluster, m)) == 0 && !p.PodOutdated {
 			st.UpdatedMembers++

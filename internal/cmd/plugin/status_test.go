@@ -6,6 +6,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
+	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
 // Any value of the annotation requests a replacement, except words for "no" such as "cancel". The expected text is the end of the
@@ -42,6 +43,15 @@ func TestAClusterThatCannotBeAskedIsNotCalledUnavailable(t *testing.T) {
 				t.Errorf("want %q and an exit code, got %v and:\n%s", want[i], err, out)
 			}
 		}
+	}
+}
+
+// Scripts connect as soon as all members are ready, whether they read that from the status or from the plugin.
+func TestStatusCountsOneMemberFewerUntilTheClientServiceExists(t *testing.T) {
+	s := demoState(3)
+	delete(s.Objects, plan.ClientService)
+	if out, _ := (testEnv{state: s}).run(t, "status", "demo"); !strings.Contains(out, "2/3 members ready") {
+		t.Errorf("got:\n%s", out)
 	}
 }
 

@@ -75,7 +75,10 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.Selector = selectorOf(s.Cluster, observed)
 	st.LastOrdinal = max(old.LastOrdinal, s.LastOrdinal)
 	st.Replacements = recentReplacements(old.Replacements, observed, now)
-	st.ReadyMembers, st.UpdatedMembers, st.BrokenMembers = countMembers(observed)
+	counts := plan.CountMembers(observed)
+	st.ReadyMembers = int32(counts.Ready)
+	st.UpdatedMembers = int32(counts.Updated)
+	st.BrokenMembers = int32(counts.Broken)
 	clearOutdatedFailure(s.Cluster, &st)
 	keepPeerTLS(s, &st)
 	st.Autoscaling = autoscalingStatus(s, now)
@@ -193,26 +196,6 @@ func largerQuantity(a, b *apiresource.Quantity) *apiresource.Quantity {
 		return b
 	}
 	return a
-}
-
-// countMembers counts the ready, the updated and the broken members. A paused member counts as updated if it will
-// start with the desired configuration, because nothing is left to do for it.
-func countMembers(observed plan.Cluster) (ready, updated, broken int32) {
-	for _, m := range observed.Members {
-		if m.Role == plan.Voter && m.Healthy() && m.Ready {
-			ready++
-		}
-		if m.HasRequested && !m.PodOutdated && !m.Leaving() {
-			updated++
-		}
-		if plan.IsDataUnusable(m) {
-			broken++
-		}
-	}
-	if observed.Lacks(plan.ClientService) { // scripts connect as soon as all members are ready, so one fewer counts until the Service exists
-		ready = min(ready, int32(max(observed.Want-1, 0)))
-	}
-	return ready, updated, broken
 }
 
 // setConditions publishes the conditions of the planner.

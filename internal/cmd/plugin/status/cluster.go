@@ -47,20 +47,20 @@ func Of(o *remote.Observation) Cluster {
 	}
 	s.Source = Live
 	s.Alarms = listAlarms(o)
-	s.Spare = liveSpare(o.PlannerInput)
+	conditions := map[string]plan.TypedCondition{}
+	for _, c := range plan.Conditions(o.PlannerInput, o.Decision) {
+		conditions[c.Type] = c
+	}
+	spare := conditions[v1alpha2.ConditionSpareReady]
+	s.Spare = Spare{spare.Holds, spare.Message}
 	s.Health = clusterHealth(healthInputs{
-		available: plan.Available(o.PlannerInput), degraded: plan.Degraded(o.PlannerInput).Holds || len(s.Alarms) > 0,
-		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.PlannerInput.Want == 0, unknown: o.PlannerInput.IsQuorumUnknown(),
+		available: conditions[v1alpha2.ConditionAvailable], degraded: conditions[v1alpha2.ConditionDegraded].Holds || len(s.Alarms) > 0,
+		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.PlannerInput.Want == 0,
 	})
 	s.Health = degradedIfUnfit(stalledIfSecretMissing(s.Health, o.Cluster), o.Cluster)
 	s.Quorum = quorumOf(o.PlannerInput.Voters(), o.PlannerInput.HealthyVoters())
 	s.adjustHealthForJoin()
-	s.MembersReady = 0
-	for _, m := range o.PlannerInput.Members {
-		if m.Role == plan.Voter && m.Healthy() && m.Ready {
-			s.MembersReady++
-		}
-	}
+	s.MembersReady = plan.CountMembers(o.PlannerInput).Ready
 	s.Leader = ""
 	if o.State.Leader() != nil {
 		s.Leader = o.State.Leader().Object.Name

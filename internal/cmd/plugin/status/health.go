@@ -43,8 +43,7 @@ func worstFirst(a, b Cluster) int {
 // healthInputs are the facts that determine the health of a cluster. They come from a live observation or from the
 // recorded status.
 type healthInputs struct {
-	available plan.Condition
-	unknown   bool // too few members respond, although Kubernetes reports a majority as ready
+	available plan.TypedCondition
 	degraded  bool
 	status    progress.Status
 	reason    string // of the operator's decision
@@ -78,7 +77,7 @@ func healthWithoutQuorum(v healthInputs) Health {
 		return Forming
 	case v.reason == reasons.Starting, v.reason == reasons.Resuming:
 		return Starting
-	case v.unknown, v.available.Reason == reasons.CertificateRefused, v.available.Reason == v1alpha2.ReasonAuthRequired:
+	case v.available.Unknown, v.available.Reason == reasons.CertificateRefused, v.available.Reason == v1alpha2.ReasonAuthRequired:
 		return Unknown
 	}
 	return Unavailable
@@ -91,12 +90,9 @@ func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Summary) He
 		return Unknown
 	}
 	v := healthInputs{
-		available: plan.Condition{
-			Holds:  meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAvailable),
-			Reason: available.Reason, Message: available.Message,
-		},
-		degraded: alarmed || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionDegraded),
-		reason:   published.Reason, paused: remote.DesiredMembers(c) == 0,
+		available: plan.TypedCondition{Holds: available.Status == metav1.ConditionTrue, Reason: available.Reason},
+		degraded:  alarmed || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionDegraded),
+		reason:    published.Reason, paused: remote.DesiredMembers(c) == 0,
 	}
 	if published.Outlook == progress.Stalled.String() {
 		v.status = progress.Stalled

@@ -47,7 +47,7 @@ type Cluster struct {
 	StatusAgeSeconds *int64 `json:"statusAgeSeconds,omitempty"`
 	// MembersDesired is spec.replicas. 0 means paused.
 	MembersDesired int `json:"membersWanted"`
-	// MembersReady is the number of healthy voters whose Pods are ready.
+	// MembersReady is the number of healthy voters whose Pods are ready. It stays below MembersDesired until the client Service exists.
 	MembersReady int    `json:"membersReady"`
 	Quorum       Quorum `json:"quorum"`
 	// Version is the lowest etcd version of a running member, or else the version in the spec.

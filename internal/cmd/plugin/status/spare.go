@@ -6,18 +6,12 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
-	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
 // Spare says whether a spare is ready to replace a lost voter. It is zero if no spare is configured.
 type Spare struct {
 	Ready   bool   `json:"ready"`
 	Message string `json:"message"`
-}
-
-func liveSpare(c plan.Cluster) Spare {
-	v := plan.SpareReady(c)
-	return Spare{v.Holds, v.Message}
 }
 
 func recordedSpare(st *v1alpha2.EtcdClusterStatus) Spare {
