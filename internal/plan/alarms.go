@@ -15,14 +15,15 @@ func disarmAlarms(c Cluster) (Decision, bool) {
 		switch {
 		case a.Corrupt && c.DataAgrees && c.isCauseRemoved(a):
 			return askEtcd(DisarmAlarm{a}, reasons.DisarmingAlarm, "disarming CORRUPT: all voters hold the same data again")
-		case !a.Corrupt && !isCorrupt(c) && isBelowQuota(c):
+		case !a.Corrupt && !IsCorrupt(c) && isBelowQuota(c):
 			return askEtcd(DisarmAlarm{a}, reasons.DisarmingAlarm, "disarming NOSPACE: the database of every member is below its quota again")
 		}
 	}
 	return noDecision()
 }
 
-func isCorrupt(c Cluster) bool {
+// IsCorrupt reports whether etcd has raised CORRUPT.
+func IsCorrupt(c Cluster) bool {
 	return slices.ContainsFunc(c.Alarms, func(a Alarm) bool { return a.Corrupt })
 }
 

@@ -70,7 +70,7 @@ func Available(c Cluster) Condition {
 
 // alarmCondition reports which alarm stops writes.
 func alarmCondition(c Cluster) Condition {
-	if isCorrupt(c) {
+	if IsCorrupt(c) {
 		return Condition{false, reasons.CorruptAlarm, "etcd has raised CORRUPT and refuses writes"}
 	}
 	return Condition{false, reasons.NoSpaceAlarm, "etcd has raised NOSPACE and refuses writes" + fullMembers(c)}

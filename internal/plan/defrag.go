@@ -103,7 +103,7 @@ func defragObstacle(c Cluster, members []Member, named []string) progress.Condit
 	switch {
 	case c.Want == 0:
 		return progress.Waiting.Because(reasons.Paused, "the cluster is paused")
-	case isCorrupt(c):
+	case IsCorrupt(c):
 		return progress.Stalled.Because(reasons.CorruptAlarm, "etcd has raised CORRUPT, so no member is defragmented")
 	case !c.isFormed(), !c.HasMemberList, len(members) == 0, slices.ContainsFunc(members, func(m Member) bool { return !m.Healthy() }):
 		return progress.Waiting.Because(reasons.ClusterNotReady, "waiting until all members are healthy")

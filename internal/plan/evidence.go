@@ -262,3 +262,9 @@ func (m Member) withFindings(all Findings) Member {
 	}
 	return m
 }
+
+// CountsAsUnhealthy reports whether the status records since when m is unhealthy. It does not for learners and paused members, and not for
+// members that deny access, because they may well be healthy.
+func CountsAsUnhealthy(m Member) bool {
+	return m.Role == Voter && !m.Healthy() && !m.AccessDenied() && !m.ShouldPause
+}

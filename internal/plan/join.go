@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
@@ -133,6 +134,13 @@ var retirementInvariants = append(slices.Clone(stageOwnInvariants), []Invariant{
 // MayStop decides whether users may stop the external member m now.
 func MayStop(c Cluster, m Member) Refusal { return checkInvariants(stopInvariants, c, m) }
 
+// ReportsMayStop reports whether the status tells users after d that they may stop the external member with this peer URL.
+func ReportsMayStop(c Cluster, d Decision, peerURL string) bool {
+	return !d.Advances() && !c.Disabled && slices.ContainsFunc(c.Join.External, func(m Member) bool {
+		return m.ListedPeerURL == peerURL && MayStop(c, m).Allowed()
+	})
+}
+
 func mayRetire(c Cluster, m Member) Refusal { return checkInvariants(retirementInvariants, c, m) }
 
 func checkCompatibility(c Cluster) Refusal {
@@ -258,8 +266,13 @@ func SidesAgree(c Cluster) bool {
 	return oursAreWhole(c, Member{}) == "" && c.DataAgrees
 }
 
-// HasReachedStage reports whether all work of the stage is done. The stage Own ends with the step FinishJoin instead.
-func HasReachedStage(c Cluster) bool {
+// ReportsStageReached reports whether the status shows the stage as reached after d. A stalled join can only reach the stage Leave.
+func ReportsStageReached(c Cluster, d Decision) bool {
+	return hasReachedStage(c) && (d.Status != progress.Stalled || c.Join.Stage == JoinLeave)
+}
+
+// hasReachedStage reports whether all work of the stage is done. The stage Own ends with the step FinishJoin instead.
+func hasReachedStage(c Cluster) bool {
 	switch c.Join.Stage {
 	case JoinLearn:
 		return c.HasMemberList && checkCompatibility(c).Allowed() && c.count(isFollowing) > 0

@@ -29,7 +29,7 @@ func ifSpecCompatible(decide func(Cluster) (Decision, bool)) func(Cluster) (Deci
 // enterCluster validates the external cluster before the first change, and records it in the status.
 func enterCluster(c Cluster) (Decision, bool) {
 	switch {
-	case c.isInStage(JoinLeave) && HasReachedStage(c):
+	case c.isInStage(JoinLeave) && hasReachedStage(c):
 		return waitFor(reasons.Left, "all managed members have left the external cluster: delete this EtcdCluster", progress.IdleDelay)
 	case c.isFormed():
 		return noDecision()
@@ -172,7 +172,7 @@ func followAsLearner(c Cluster) (Decision, bool) {
 		return d, ok
 	}
 	switch {
-	case c.isInStage(JoinLearn) && HasReachedStage(c):
+	case c.isInStage(JoinLearn) && hasReachedStage(c):
 		return waitFor(reasons.Learning, "a learner is replicating from the external cluster: "+adviceAfterLearning(c), progress.RepairDelay)
 	case refusal.Allowed() || (c.count(isJoiner) == 0 && c.count(isStaying) >= c.Want):
 		return noDecision()

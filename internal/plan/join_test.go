@@ -57,7 +57,7 @@ func describeJoin(c Cluster) string {
 		return ""
 	}
 	stoppable := c.external().membersThat(func(m Member) bool { return MayStop(c, m).Allowed() })
-	return fmt.Sprintf("reached: %t, may stop: [%s]\n", HasReachedStage(c), memberNames(stoppable))
+	return fmt.Sprintf("reached: %t, may stop: [%s]\n", hasReachedStage(c), memberNames(stoppable))
 }
 
 func TestAJoinAwaitsTheComparisonAtEverySize(t *testing.T) {

@@ -22,6 +22,9 @@ type LegacyAdoption struct {
 	Conflict        string              // why the cluster cannot be adopted until a user has repaired it; empty if it can
 }
 
+// AwaitsCertificates reports whether the operator cannot query the members yet.
+func (a LegacyAdoption) AwaitsCertificates() bool { return a.InProgress && !a.HasCertificates }
+
 // LegacyAdoptionPhase is the progress of a legacy adoption.
 type LegacyAdoptionPhase string
 

@@ -46,6 +46,14 @@ func (c Cluster) HasLostQuorum() bool {
 	return c.isFormed() && !c.HasMemberList && !c.IsAccessDenied() && c.HealthyVoters() < quorum.Size(c.Voters()) && !c.Recovery.HasStopped()
 }
 
+// ReportsQuorumLoss reports whether the status shows a loss of quorum after d. was means that it does already. A new loss needs its reason
+// in d, which has another one while the members are just starting, and while a step is taken.
+func ReportsQuorumLoss(c Cluster, d Decision, was bool) bool {
+	begins := (d.Reason == reasons.QuorumLost || d.Reason == reasons.ClusterUnreachable) && !c.IsQuorumUnknown()
+	isReported := begins || (was && c.Want > 0)
+	return !c.Recovery.HasStopped() && (c.IsQuorumGone() || (c.HasLostQuorum() && isReported))
+}
+
 // IsQuorumUnknown reports whether the operator fails to see a quorum, although a majority of the voters is ready. The readiness probe needs
 // a quorum, so the cause may be the operator's own network or node. After a real loss, the Pods become unready.
 func (c Cluster) IsQuorumUnknown() bool {

@@ -118,7 +118,7 @@ func spaceAdvice(c Cluster, m Member) string {
 // spaceWaitsFor names the unhealthy voters that prevent clearing NOSPACE, to be appended to a message.
 func spaceWaitsFor(c Cluster) string {
 	down := c.membersThat(func(m Member) bool { return isVoter(m) && !m.Healthy() })
-	if len(c.Alarms) == 0 || isCorrupt(c) || len(down) == 0 {
+	if len(c.Alarms) == 0 || IsCorrupt(c) || len(down) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("; cannot clear NOSPACE until %s recovers or is replaced: until then, "+

@@ -38,7 +38,7 @@ func (c Cluster) DatabaseOf(name string) Database {
 		namespace: cmp.Or(c.Origin.Namespace, "NAMESPACE"),
 		cluster:   cmp.Or(c.Origin.Name, "CLUSTER"),
 		retention: c.History.Retention,
-		noSpace:   len(c.Alarms) > 0 && !isCorrupt(c),
+		noSpace:   len(c.Alarms) > 0 && !IsCorrupt(c),
 	}
 	for _, voter := range c.membersThat(isVoter) {
 		d.InUse = min(d.InUse, cmp.Or(voter.DBInUse, d.InUse))

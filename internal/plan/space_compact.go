@@ -56,7 +56,7 @@ func compactHistory(c Cluster) (Decision, bool) {
 	h := c.History
 	full := c.membersThat(isFull)
 	lacksFreeSpace := func(m Member) bool { return !hasFreeSpace(c, m) }
-	if len(c.Alarms) == 0 || isCorrupt(c) || !c.HasMemberList || h.Revision == 0 || !slices.ContainsFunc(full, lacksFreeSpace) {
+	if len(c.Alarms) == 0 || IsCorrupt(c) || !c.HasMemberList || h.Revision == 0 || !slices.ContainsFunc(full, lacksFreeSpace) {
 		return noDecision()
 	}
 	switch {

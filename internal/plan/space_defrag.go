@@ -63,12 +63,12 @@ func afterRestart(m Member) Member {
 
 // needsShorterWAL reports whether the full database of m can be defragmented only after a restart, in which etcd deletes old WAL files.
 func needsShorterWAL(c Cluster, m Member) bool {
-	return !isCorrupt(c) && isFull(m) && !canDefragment(c, m) && canDefragment(c, afterRestart(m))
+	return !IsCorrupt(c) && isFull(m) && !canDefragment(c, m) && canDefragment(c, afterRestart(m))
 }
 
 // needsLongerProbe reports whether the liveness probe of m would kill etcd during the defragmentation of its full database.
 func needsLongerProbe(c Cluster, m Member) bool {
-	return m.ProbeTooShort && len(c.Alarms) > 0 && !isCorrupt(c) && isFull(m) && canDefragment(c, m)
+	return m.ProbeTooShort && len(c.Alarms) > 0 && !IsCorrupt(c) && isFull(m) && canDefragment(c, m)
 }
 
 // getsMoreSpace reports whether m is about to get a larger quota or volume. That comes first, because a repeatedly failing defragmentation

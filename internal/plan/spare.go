@@ -169,7 +169,7 @@ func spareMismatch(c Cluster, m Member) string {
 		return "its database is nearly full or larger than those of the voters, and a learner cannot be defragmented"
 	case nodes[m.Topology.Node] > 0:
 		return "it shares its node with a voter"
-	case HasNeverRun(m) && slices.ContainsFunc(c.Spare.Avoids, mayUse):
+	case hasNeverRun(m) && slices.ContainsFunc(c.Spare.Avoids, mayUse):
 		return "it is unscheduled, and its affinity excludes a node that is now free"
 	}
 	return ""
@@ -179,8 +179,13 @@ func lacksSettings(m Member) bool {
 	return m.RestartChanges+m.ReplacementChanges != "" || m.PodOutdated || m.ConfiguredPeerURL != m.WantedPeerURL
 }
 
-// HasNeverRun reports whether a new member still waits for its first node.
-func HasNeverRun(m Member) bool { return !m.Recorded && m.Topology.Node == "" && !m.Lost }
+// hasNeverRun reports whether a new member still waits for its first node.
+func hasNeverRun(m Member) bool { return !m.Recorded && m.Topology.Node == "" && !m.Lost }
+
+// IsSpareUnhealthy reports whether the status records since when the spare m is unhealthy.
+func IsSpareUnhealthy(c Cluster, m Member) bool {
+	return c.HasMemberList && !c.Spare.IsReady() && !hasNeverRun(m)
+}
 
 // enlistSpare makes the spare an ordinary joining member if a member is missing. If the spare is unusable or in the wrong node or zone, the
 // rule "grow" creates a member, and the spare is removed.
@@ -260,7 +265,7 @@ func SpareReady(c Cluster) Condition {
 		return Condition{false, reasons.SpareMissing, "there is no spare: " + cmp.Or(spareObstacle(c), "other operations have priority")}
 	case c.Spare.IsReady():
 		return Condition{true, reasons.SpareCaughtUp, fmt.Sprintf("%s on %s is up to date", m.Name, m.Topology.Node)}
-	case m.LacksCapacity && HasNeverRun(m):
+	case m.LacksCapacity && hasNeverRun(m):
 		return Condition{false, reasons.SpareNotReady, m.Name + " needs capacity " + c.Spare.requiredDomain() + " without a voter: " + m.Problem}
 	case m.Responded():
 		return Condition{false, reasons.SpareNotReady, m.Name + " has not caught up with the leader"}

@@ -40,7 +40,7 @@ func DomainsToAvoidForSpare(c Cluster) AvoidedDomains {
 // mightTakeNodeOfVoter reports whether the pending spare m could be scheduled between two Pods of a voter. Without names of nodes, it only
 // avoids the Pods that exist.
 func mightTakeNodeOfVoter(c Cluster, m Member) bool {
-	return c.Spare.OnKarpenter && len(c.Spare.Avoids) == 0 && HasNeverRun(m) && isAnyBetweenPods(c)
+	return c.Spare.OnKarpenter && len(c.Spare.Avoids) == 0 && hasNeverRun(m) && isAnyBetweenPods(c)
 }
 
 func isAnyBetweenPods(c Cluster) bool {

@@ -56,7 +56,7 @@ func joinProgress(
 ) *v1alpha2.JoinStatus {
 	st := &v1alpha2.JoinStatus{Revision: before.Revision}
 	switch {
-	case plan.HasReachedStage(observed) && (d.Status != progress.Stalled || observed.Join.Stage == plan.JoinLeave):
+	case plan.ReportsStageReached(observed, d):
 		st.Reached = s.Cluster.Spec.Join.Stage
 	case d.Status == progress.Stalled:
 		st.Obstacle = d.Message
@@ -72,13 +72,7 @@ func joinProgress(
 	}
 	st.Members = s.Join().ExternalMembers()
 	for i, m := range st.Members {
-		st.Members[i].MayStop = !d.Advances() && mayStop(observed, m)
+		st.Members[i].MayStop = plan.ReportsMayStop(observed, d, m.PeerURL)
 	}
 	return st
-}
-
-func mayStop(observed plan.Cluster, m v1alpha2.OutsideMember) bool {
-	return !observed.Disabled && slices.ContainsFunc(observed.Join.External, func(p plan.Member) bool {
-		return p.ListedPeerURL == m.PeerURL && plan.MayStop(observed, p).Allowed()
-	})
 }

@@ -197,8 +197,7 @@ func priorityOf(c *v1alpha2.EtcdCluster, observed plan.Cluster, d plan.Decision)
 // updateMetrics sets the gauges of the cluster. A cluster that version 0.5 of the operator created has no gauges until this operator has
 // the certificates to query its members. A joining cluster has none until it serves clients: they would raise alerts for days.
 func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed plan.Cluster) {
-	awaitsCertificates := observed.LegacyAdoption.InProgress && !observed.LegacyAdoption.HasCertificates
-	if awaitsCertificates || (observed.Join != nil && observed.Lacks(plan.ClientService)) {
+	if observed.LegacyAdoption.AwaitsCertificates() || (observed.Join != nil && observed.Lacks(plan.ClientService)) {
 		return
 	}
 	r.Metrics.SetCluster(client.ObjectKeyFromObject(c), observed)

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -75,9 +74,6 @@ func highestRevision(s *observe.State, before int64) int64 {
 	}
 }
 
-// quorumLossReasons are the reasons that the planner reports while the cluster has no quorum.
-var quorumLossReasons = []string{v1alpha2.ReasonQuorumLost, v1alpha2.ReasonClusterUnreachable}
-
 var remainingStates = map[plan.Remains]v1alpha2.RemainingState{
 	plan.Running: v1alpha2.MemberRunning, plan.Startable: v1alpha2.MemberStartable, plan.Gone: v1alpha2.MemberLost,
 }
@@ -90,7 +86,7 @@ func quorumLoss(
 	if active == nil && observed.Recovery.Phase == plan.RecoveryStopping { // this reconcile has aborted it, so observed is outdated
 		return st.QuorumLoss
 	}
-	if !isQuorumLost(observed, d, st) || (active != nil && active.Phase != v1alpha2.RecoveryChecking) {
+	if !plan.ReportsQuorumLoss(observed, d, st.QuorumLoss != nil) || (active != nil && active.Phase != v1alpha2.RecoveryChecking) {
 		return nil
 	}
 	loss := &v1alpha2.QuorumLossStatus{Since: now}
@@ -130,12 +126,6 @@ func preparation(recorded v1alpha2.RecoveryPreparation, p plan.Preparation) *v1a
 	recorded.State = v1alpha2.PreparationState(p.State)
 	recorded.Message = p.Message
 	return &recorded
-}
-
-func isQuorumLost(observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus) bool {
-	// The planner gives another reason while the members are just starting, and while it takes a step.
-	isReported := (slices.Contains(quorumLossReasons, d.Reason) && !observed.IsQuorumUnknown()) || (st.QuorumLoss != nil && observed.Want > 0)
-	return !observed.Recovery.HasStopped() && (observed.IsQuorumGone() || (observed.HasLostQuorum() && isReported))
 }
 
 // setPlannedData lists the data sources in loss. It reports whether the best source is as good as the one that the status showed

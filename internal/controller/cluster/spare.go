@@ -13,16 +13,16 @@ import (
 // setSpare sets status.spare.
 func setSpare(s *observe.State, observed plan.Cluster, st *v1alpha2.EtcdClusterStatus, now time.Time) {
 	p, exists := observed.Spare.Current()
-	var before v1alpha2.MemberSummary
-	if st.Spare != nil && st.Spare.Name == p.Name {
-		before = *st.Spare
-	}
 	if !exists {
 		st.Spare = nil
 		return
 	}
+	var before v1alpha2.MemberSummary
+	if st.Spare != nil && st.Spare.Name == p.Name {
+		before = *st.Spare
+	}
 	st.Spare = new(memberSummary(s, s.Find(p.Name), p, before, now))
-	if observed.HasMemberList && !observed.Spare.IsReady() && !plan.HasNeverRun(p) {
+	if plan.IsSpareUnhealthy(observed, p) {
 		st.Spare.UnhealthySince = before.UnhealthySince
 		if before.UnhealthySince == nil || before.UnhealthySince.After(now) {
 			st.Spare.UnhealthySince = &metav1.Time{Time: now.Truncate(time.Second)}

@@ -65,7 +65,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	conditions.SetKStatus(d.Status.Because(d.Reason, d.Message))
 	st.WantedVersion = s.Cluster.Spec.Version
 	st.Recovery = recoveryAfterStatusLoss(s.Cluster, metav1.NewTime(now.Truncate(time.Second)))
-	if observed.LegacyAdoption.InProgress && !observed.LegacyAdoption.HasCertificates {
+	if observed.LegacyAdoption.AwaitsCertificates() {
 		return st // the members of version 0.5 of the operator cannot be queried yet, so keep the status that it wrote
 	}
 	st.Observed = resource.ObservedSpec(s.Cluster)
@@ -141,7 +141,7 @@ func selectorOf(c *v1alpha2.EtcdCluster, observed plan.Cluster) string {
 
 // corruptSince returns when the CORRUPT alarm was first seen. While no member responds, the previous value stays.
 func corruptSince(s *observe.State, observed plan.Cluster, before *metav1.Time, now time.Time) *metav1.Time {
-	raised := slices.ContainsFunc(observed.Alarms, func(a plan.Alarm) bool { return a.Corrupt })
+	raised := plan.IsCorrupt(observed)
 	switch {
 	case raised && before == nil:
 		return &metav1.Time{Time: now.Truncate(time.Second)}

@@ -100,11 +100,10 @@ func keepSimilarSize(now, before *resource.Quantity) *resource.Quantity {
 	return now
 }
 
-// unhealthySince returns since when a voter has been unhealthy. It is nil for healthy voters, learners and paused
-// members, and also for members that deny access, because they may well be healthy.
+// unhealthySince returns since when a voter has been unhealthy, or nil.
 func unhealthySince(p plan.Member, before *metav1.Time, now time.Time) *metav1.Time {
 	switch {
-	case p.Healthy() || p.AccessDenied() || p.Role != plan.Voter || p.ShouldPause:
+	case !plan.CountsAsUnhealthy(p):
 		return nil
 	case before != nil:
 		return before
@@ -116,7 +115,7 @@ func unhealthySince(p plan.Member, before *metav1.Time, now time.Time) *metav1.T
 // previous value stays.
 func unheardSince(m *observe.Member, p plan.Member, before *metav1.Time, now time.Time) *metav1.Time {
 	switch {
-	case p.Responded() || p.AccessDenied() || m.HeardByLeader || p.Role != plan.Voter || p.ShouldPause:
+	case !plan.CountsAsUnhealthy(p) || p.Responded() || m.HeardByLeader:
 		return nil
 	case before != nil || !m.UnheardByLeader:
 		return before
