@@ -343,12 +343,12 @@ func (s *State) probes(yield func(ProbeResult) bool) {
 	}
 }
 
-// LeaderIndex returns the leader's Raft index, and whether the leader has responded.
-func (s *State) LeaderIndex() (uint64, bool) {
+// Lag returns how many of the leader's Raft entries a member has not applied yet. It is nil if the leader has not responded.
+func (s *State) Lag(member *etcd.Status) *int64 {
 	if leader := s.leaderProbe().Status; leader != nil {
-		return leader.RaftIndex, true
+		return new(int64(leader.RaftIndex - min(member.RaftAppliedIndex, leader.RaftIndex)))
 	}
-	return 0, false
+	return nil
 }
 
 // leaderProbe returns the probe result of the leader, which may be an external member. Its Status is nil if the leader is unknown.

@@ -53,10 +53,7 @@ func memberSummary(
 		out.DBSize = resource.NewQuantity(st.DBSize, resource.BinarySI)
 		out.DBSizeInUse = resource.NewQuantity(st.DBSizeInUse, resource.BinarySI)
 	}
-	if index, isKnown := s.LeaderIndex(); isKnown {
-		lag := max(int64(index)-int64(st.RaftAppliedIndex), 0)
-		out.RaftIndexLag = &lag
-	}
+	out.RaftIndexLag = s.Lag(st)
 	out.Alarms = s.Alarms(st.MemberID)
 	keepSimilarValues(&out, before)
 	return out

@@ -53,11 +53,8 @@ func Of(o *remote.Observation) Cluster {
 	}
 	spare := conditions[v1alpha2.ConditionSpareReady]
 	s.Spare = Spare{spare.Holds, spare.Message}
-	s.Health = clusterHealth(healthInputs{
-		available: conditions[v1alpha2.ConditionAvailable], degraded: conditions[v1alpha2.ConditionDegraded].Holds || len(s.Alarms) > 0,
-		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.PlannerInput.Want == 0,
-	})
-	s.Health = degradedIfUnfit(stalledIfSecretMissing(s.Health, o.Cluster), o.Cluster)
+	degraded := conditions[v1alpha2.ConditionDegraded].Holds || len(s.Alarms) > 0
+	s.Health = healthOf(o.Cluster, conditions[v1alpha2.ConditionAvailable], degraded, summaryOf(o.Decision))
 	s.Quorum = quorumOf(o.PlannerInput.Voters(), o.PlannerInput.HealthyVoters())
 	s.adjustHealthForJoin()
 	s.MembersReady = plan.CountMembers(o.PlannerInput).Ready
@@ -136,8 +133,7 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 	s.Quorum = quorumOf(voters, healthy)
 	s.Rollout = recordedRollout(resource.WithWantedVersion(c), s.Operator)
 	s.Patches = describePatches(c, now)
-	s.Health = stalledIfSecretMissing(recordedHealth(c, len(s.Alarms) > 0, s.Operator.Summary), c)
-	s.Health = degradedIfUnfit(s.Health, c)
+	s.Health = recordedHealth(c, len(s.Alarms) > 0, s.Operator.Summary)
 	s.Slow = recordedSlowness(c)
 	s.setJoin(c)
 	return s

@@ -28,14 +28,8 @@ func recordedSlowness(c *v1alpha2.EtcdCluster) string {
 	return ""
 }
 
-// degradedIfUnfit turns Healthy into Degraded if the operator has found a member that is slow or does not serve.
-func degradedIfUnfit(h Health, c *v1alpha2.EtcdCluster) Health {
-	isUnfit := func(m v1alpha2.MemberSummary) bool { return m.Slow != "" || m.NotServing != nil }
-	if h == Healthy && slices.ContainsFunc(c.Status.Members, isUnfit) {
-		return Degraded
-	}
-	return h
-}
+// isUnfit reports whether the operator has found that a member is slow or does not serve.
+func isUnfit(m v1alpha2.MemberSummary) bool { return m.Slow != "" || m.NotServing != nil }
 
 // applyGrayFailure sets m.State from the gray failure that the operator has recorded, unless the state shows a worse problem.
 // A member with packet loss serves an occasional read, so one successful probe does not make it "ok".

@@ -40,44 +40,39 @@ func worstFirst(a, b Cluster) int {
 	return cmp.Or(slices.Index(order, a.Health)-slices.Index(order, b.Health), unattendedFirst, riskiestFirst(a, b))
 }
 
-// healthInputs are the facts that determine the health of a cluster. They come from a live observation or from the
-// recorded status.
-type healthInputs struct {
-	available plan.TypedCondition
-	degraded  bool
-	status    progress.Status
-	reason    string // of the operator's decision
-	paused    bool   // the spec has replicas 0
-}
-
-func clusterHealth(v healthInputs) Health {
+// healthOf returns the health of c from the conditions Available and Degraded and the operator's decision, whether live or recorded.
+func healthOf(c *v1alpha2.EtcdCluster, available plan.TypedCondition, degraded bool, d Summary) Health {
+	isStalled := d.Outlook == progress.Stalled.String()
 	switch {
-	case v.paused && !v.available.Holds && v.status != progress.Stalled:
+	case remote.DesiredMembers(c) == 0 && !available.Holds && !isStalled:
 		return Paused // or pausing
-	case v.available.Reason == v1alpha2.ReasonBootstrapping:
+	case available.Reason == v1alpha2.ReasonBootstrapping:
 		return Forming
-	case !v.available.Holds:
-		return healthWithoutQuorum(v)
-	case v.degraded:
+	case !available.Holds:
+		return healthWithoutQuorum(available, d.Reason, isStalled)
+	case degraded:
 		return Degraded
-	case v.status == progress.Stalled:
+	case isStalled, slices.ContainsFunc(c.Status.Conditions, lacksSecret):
 		return Stalled
+	case slices.ContainsFunc(c.Status.Members, isUnfit):
+		return Degraded
 	}
 	return Healthy
 }
 
 // healthWithoutQuorum classifies a cluster that is not Available: it may be a standby, starting, unreachable, or really down.
-func healthWithoutQuorum(v healthInputs) Health {
+// reason is that of the operator's decision.
+func healthWithoutQuorum(available plan.TypedCondition, reason string, isStalled bool) Health {
 	switch {
-	case v.reason == v1alpha2.ReasonStandby:
+	case reason == v1alpha2.ReasonStandby:
 		return Standby
-	case v.reason == v1alpha2.ReasonStandbyBehind, v.reason == v1alpha2.ReasonStandbyUnfit:
+	case reason == v1alpha2.ReasonStandbyBehind, reason == v1alpha2.ReasonStandbyUnfit:
 		return Degraded
-	case v.available.Reason == v1alpha2.ReasonStandby && v.status != progress.Stalled:
+	case available.Reason == v1alpha2.ReasonStandby && !isStalled:
 		return Forming
-	case v.reason == reasons.Starting, v.reason == reasons.Resuming:
+	case reason == reasons.Starting, reason == reasons.Resuming:
 		return Starting
-	case v.available.Unknown, v.available.Reason == reasons.CertificateRefused, v.available.Reason == v1alpha2.ReasonAuthRequired:
+	case available.Unknown, available.Reason == reasons.CertificateRefused, available.Reason == v1alpha2.ReasonAuthRequired:
 		return Unknown
 	}
 	return Unavailable
@@ -89,27 +84,12 @@ func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Summary) He
 	if available == nil || available.Status == metav1.ConditionUnknown || unreadable.Error(c) != nil || kube.OwnerOf(c) == "" {
 		return Unknown
 	}
-	v := healthInputs{
-		available: plan.TypedCondition{Holds: available.Status == metav1.ConditionTrue, Reason: available.Reason},
-		degraded:  alarmed || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionDegraded),
-		reason:    published.Reason, paused: remote.DesiredMembers(c) == 0,
-	}
-	if published.Outlook == progress.Stalled.String() {
-		v.status = progress.Stalled
-	}
-	return clusterHealth(v)
+	degraded := alarmed || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionDegraded)
+	return healthOf(c, plan.TypedCondition{Holds: available.Status == metav1.ConditionTrue, Reason: available.Reason}, degraded, published)
 }
 
-// stalledIfSecretMissing turns Healthy into Stalled if the cluster lacks a Secret or a valid certificate that only
-// the user can provide.
-func stalledIfSecretMissing(h Health, c *v1alpha2.EtcdCluster) Health {
-	for _, condition := range c.Status.Conditions {
-		switch condition.Reason {
-		case v1alpha2.ReasonCredentialsMissing, v1alpha2.ReasonSecretMissing, v1alpha2.ReasonCertificateInvalid:
-			if h == Healthy {
-				return Stalled
-			}
-		}
-	}
-	return h
+// lacksSecret reports whether c says that the cluster lacks a Secret or a valid certificate that only the user can provide.
+func lacksSecret(c metav1.Condition) bool {
+	return c.Reason == v1alpha2.ReasonCredentialsMissing || c.Reason == v1alpha2.ReasonSecretMissing ||
+		c.Reason == v1alpha2.ReasonCertificateInvalid
 }

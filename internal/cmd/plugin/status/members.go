@@ -108,18 +108,11 @@ func setLiveValues(m *Member, o *remote.Observation, from *observe.Member, p pla
 	if m.Database.QuotaBytes == 0 { // etcd 3.5 does not report it
 		m.Database.QuotaBytes = configuredQuota(o.Cluster)
 	}
-	m.Lag = nil
-	if o.State.Leader() != nil {
-		m.Lag = new(lagBehind(o.State.Leader().Probe.Status.RaftIndex, st.RaftAppliedIndex))
-	}
+	m.Lag = o.State.Lag(st)
 	m.Alarms = o.State.Alarms(st.MemberID)
 	if m.State == "ok" && len(m.Alarms) > 0 {
 		m.State = strings.Join(m.Alarms, ", ")
 	}
-}
-
-func lagBehind(leader, applied uint64) int64 {
-	return int64(leader - min(applied, leader))
 }
 
 // MemberRole returns the value of Member.Role for an observed member.
