@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -52,6 +54,19 @@ func TestStatusCountsOneMemberFewerUntilTheClientServiceExists(t *testing.T) {
 	delete(s.Objects, plan.ClientService)
 	if out, _ := (testEnv{state: s}).run(t, "status", "demo"); !strings.Contains(out, "2/3 members ready") {
 		t.Errorf("got:\n%s", out)
+	}
+}
+
+// The condition Available has the same cause, so the live health agrees with the recorded one.
+func TestAClusterThatLacksCertManagerIsNotCalledForming(t *testing.T) {
+	for reason, want := range map[string]string{v1alpha2.ReasonCertManagerMissing: "UNAVAILABLE", v1alpha2.ReasonSecretMissing: "FORMING"} {
+		s := demoState(3)
+		s.Cluster.Status.ClusterID = ""
+		s.Cluster.Status.LastProgressTime = new(metav1.NewTime(now))
+		s.Cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionTLSReady, Reason: reason, Message: "no certificates"}}
+		if out, _ := (testEnv{state: s}).run(t, "status", "demo"); !strings.Contains(out, want) {
+			t.Errorf("%s: want %s in:\n%s", reason, want, out)
+		}
 	}
 }
 
