@@ -243,7 +243,7 @@ const (
 	ReasonReconciled = "Reconciled"
 	// ReasonReconcilingDisabled: An annotation of the EtcdCluster stops the operator from changing it.
 	ReasonReconcilingDisabled = "ReconcilingDisabled"
-	// ReasonRecovering: The cluster is being rebuilt from docs/operations/recovery.md: a volume or a snapshot.
+	// ReasonRecovering: The cluster is being rebuilt from one copy of its data: a volume or a snapshot.
 	ReasonRecovering = "Recovering"
 	// ReasonRecoveryFailed: The recovery has failed, has expired or was canceled. The cluster has its previous members and data.
 	ReasonRecoveryFailed = "RecoveryFailed"
@@ -280,7 +280,7 @@ const (
 	ReasonSnapshotComplete = "Complete"
 	// ReasonSnapshotSaving: A Job saves the snapshot, or reads the stored one for an EtcdSnapshot that a backup tool has restored.
 	ReasonSnapshotSaving = "Saving"
-	// ReasonStandby: The cluster follows an archive, and serves no clients until it is docs/operations/standby.md.
+	// ReasonStandby: The cluster follows an archive, and serves no clients until it is promoted.
 	ReasonStandby = "Standby"
 	// ReasonStandbyBehind: A standby has not been able to follow its archive for a minute.
 	ReasonStandbyBehind = "StandbyBehind"

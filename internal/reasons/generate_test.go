@@ -22,8 +22,12 @@ var rewrite = flag.Bool("rewrite", false, "write the files that are generated fr
 
 const header = "// Code generated from the lists in internal/reasons by \"make generate\". DO NOT EDIT.\n\n"
 
-// commentLine matches as many words as fit on a line of a comment.
-var commentLine = regexp.MustCompile(`(.{1,130})( |$)`)
+var (
+	// commentLine matches as many words as fit on a line of a comment.
+	commentLine = regexp.MustCompile(`(.{1,130})( |$)`)
+	// markup matches the backquotes of code, and all of a link but its text.
+	markup = regexp.MustCompile("`|" + `\[([^]]*)\]\([^)]*\)`)
+)
 
 // "make generate" runs this test with -rewrite.
 func TestGeneratedFilesAreUpToDate(t *testing.T) {
@@ -82,7 +86,8 @@ func apiFile(t *testing.T) string {
 		"const (\n")
 	all := exported(t)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		b.WriteString(commentLine.ReplaceAllString(name+": "+Plain(all[name].Means), "// $1\n"))
+		comment := name + ": " + markup.ReplaceAllString(all[name].Means, "$1")
+		b.WriteString(commentLine.ReplaceAllString(comment, "// $1\n"))
 		fmt.Fprintf(&b, "%s = %q\n", name, all[name].Name)
 	}
 	return b.String() + ")\n"
