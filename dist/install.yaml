@@ -3577,8 +3577,9 @@ spec:
               it.
             properties:
               ancestors:
-                description: Ancestors are the points at which the timeline in restoredFrom
-                  and its predecessors branched off, newest first.
+                description: 'Ancestors are the points at which the timeline in restoredFrom
+                  and its predecessors branched off, newest first. Internal: the operator''s
+                  record, not an API.'
                 items:
                   description: ArchivePoint is a point in an archive that can be restored.
                   properties:
@@ -3604,19 +3605,20 @@ spec:
                 description: Auth is what the operator has recorded about authentication.
                 properties:
                   adopted:
-                    description: Adopted matters for a cluster that was restored from
-                      a snapshot, whose data may already have users and roles of spec.auth.
-                      It is true once the operator has recorded those as its own.
-                      After that, it changes only recorded ones.
+                    description: 'Adopted matters for a cluster that was restored
+                      from a snapshot, whose data may already have users and roles
+                      of spec.auth. It is true once the operator has recorded those
+                      as its own. After that, it changes only recorded ones. Internal:
+                      the operator''s record, not an API.'
                     type: boolean
                   held:
                     additionalProperties:
                       type: string
-                    description: Held lists the users, roles and passwords for which
-                      a promoted standby keeps the primary's state although spec.auth
-                      differs. Each value identifies the entry's declaration at the
+                    description: 'Held lists the users, roles and passwords for which
+                      a promoted standby keeps the primary''s state although spec.auth
+                      differs. Each value identifies the entry''s declaration at the
                       promotion. The operator reconciles the entry once that declaration
-                      changes.
+                      changes. Internal: the operator''s record, not an API.'
                     type: object
                   keptOn:
                     description: KeptOn is true if the operator has enabled authentication
@@ -3624,15 +3626,16 @@ spec:
                       enabled elsewhere.
                     type: boolean
                   roles:
-                    description: Roles that the operator created. It never changes
-                      other roles.
+                    description: 'Roles that the operator created. It never changes
+                      other roles. Internal: the operator''s record, not an API.'
                     items:
                       type: string
                     type: array
                     x-kubernetes-list-type: set
                   users:
-                    description: Users that the operator created, other than root.
-                      It never changes other users.
+                    description: 'Users that the operator created, other than root.
+                      It never changes other users. Internal: the operator''s record,
+                      not an API.'
                     items:
                       description: AuthUserRecord is a user that the operator created.
                       properties:
@@ -3658,8 +3661,8 @@ spec:
                 description: AuthEnabled is true if etcd's authentication is on.
                 type: boolean
               authHistory:
-                description: AuthHistory keeps removed users and roles from coming
-                  back with a restore.
+                description: 'AuthHistory keeps removed users and roles from coming
+                  back with a restore. Internal: the operator''s record, not an API.'
                 properties:
                   clusterID:
                     description: ClusterID is the etcd cluster that was last checked
@@ -3720,8 +3723,8 @@ spec:
                       InPlace or NextPod.'
                     type: string
                   policyHash:
-                    description: PolicyHash identifies the spec of the autoscaler
-                      at that time.
+                    description: 'PolicyHash identifies the spec of the autoscaler
+                      at that time. Internal: the operator''s record, not an API.'
                     type: string
                   previous:
                     description: Previous is the recommendation that members return
@@ -3742,8 +3745,9 @@ spec:
                         type: boolean
                     type: object
                   resourcesHash:
-                    description: ResourcesHash identifies spec.resources at that time.
-                      It is unset once they have changed.
+                    description: 'ResourcesHash identifies spec.resources at that
+                      time. It is unset once they have changed. Internal: the operator''s
+                      record, not an API.'
                     type: string
                   time:
                     description: Time is when the operator last applied or rolled
@@ -3795,9 +3799,10 @@ spec:
                 maxLength: 32
                 type: string
               compaction:
-                description: Compaction is the last compaction that the operator has
-                  planned or done to free space in the database. It is unset while
-                  the database is well below its quota.
+                description: 'Compaction is the last compaction that the operator
+                  has planned or done to free space in the database. It is unset while
+                  the database is well below its quota. Internal: the operator''s
+                  record, not an API.'
                 properties:
                   bytesInUse:
                     description: BytesInUse is how much of the database was in use
@@ -3823,9 +3828,11 @@ spec:
                 type: object
               conditions:
                 description: Conditions describe the state of the cluster. Ready,
-                  Reconciling and Stalled follow kstatus. The others are Available,
-                  Progressing, Degraded, EvenSize, QuotaNearVolumeSize, SmallVolume,
-                  VolumeGrowthBlocked and AtRisk.
+                  Reconciling and Stalled follow kstatus. Available is True while
+                  the cluster serves, Progressing while it changes, and Degraded while
+                  it tolerates fewer failures than it should. Features and warnings
+                  add further types, such as TLSReady and AtRisk. Many of them are
+                  present only while they apply.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -3931,9 +3938,10 @@ spec:
                     additionalProperties:
                       format: int64
                       type: integer
-                    description: SnapshotsReceived maps each voter's ID to the number
+                    description: 'SnapshotsReceived maps each voter''s ID to the number
                       of Raft snapshots that it has received since it started. An
-                      increase means that its data is a copy of the sender's.
+                      increase means that its data is a copy of the sender''s. Internal:
+                      the operator''s record, not an API.'
                     type: object
                   verdict:
                     description: Verdict is Agreed, Diverged or Unclear.
@@ -3944,8 +3952,9 @@ spec:
                 - verdict
                 type: object
               containerRestart:
-                description: ContainerRestart is set while the operator restarts the
-                  container of a member, until the member is ready again.
+                description: 'ContainerRestart is set while the operator restarts
+                  the container of a member, until the member is ready again. Internal:
+                  the operator''s record, not an API.'
                 properties:
                   member:
                     description: Member is the name of the member.
@@ -3977,9 +3986,10 @@ spec:
                   until a comparison ends with Agreed.
                 type: object
               corruptSince:
-                description: CorruptSince is when the operator first saw etcd's alarm
-                  CORRUPT. It is unset while the alarm is not raised. Only a later
-                  comparison of the data clears the alarm.
+                description: 'CorruptSince is when the operator first saw etcd''s
+                  alarm CORRUPT. It is unset while the alarm is not raised. Only a
+                  later comparison of the data clears the alarm. Internal: the operator''s
+                  record, not an API.'
                 format: date-time
                 type: string
               dbSize:
@@ -4367,8 +4377,8 @@ spec:
                 - uid
                 type: object
               firstDataChosen:
-                description: FirstDataChosen is true if a user has chosen the initial
-                  data of the cluster.
+                description: 'FirstDataChosen is true if a user has chosen the initial
+                  data of the cluster. Internal: the operator''s record, not an API.'
                 type: boolean
               grownVolumeSize:
                 anyOf:
@@ -4384,10 +4394,11 @@ spec:
                   meanwhile.
                 type: boolean
               highestRevision:
-                description: HighestRevision is an upper bound of the cluster's revisions
-                  so far, in steps of a million, or 1 before the first key. After
-                  a recovery, all revisions are above it, so that clients never mistake
-                  old data for new.
+                description: 'HighestRevision is an upper bound of the cluster''s
+                  revisions so far, in steps of a million, or 1 before the first key.
+                  After a recovery, all revisions are above it, so that clients never
+                  mistake old data for new. Internal: the operator''s record, not
+                  an API.'
                 format: int64
                 type: integer
               history:
@@ -4437,9 +4448,10 @@ spec:
                   etcdImages has listed the version.
                 type: string
               initialMembers:
-                description: InitialMembers are the names of the members that bootstrap
+                description: 'InitialMembers are the names of the members that bootstrap
                   the cluster. They are recorded before the first of them is created.
-                  Only a recovery changes them.
+                  Only a recovery changes them. Internal: the operator''s record,
+                  not an API.'
                 items:
                   type: string
                 type: array
@@ -4517,8 +4529,9 @@ spec:
                     type: integer
                 type: object
               lastHandover:
-                description: LastHandover is the last attempt to transfer leadership
-                  away from a slow member.
+                description: 'LastHandover is the last attempt to transfer leadership
+                  away from a slow member. Internal: the operator''s record, not an
+                  API.'
                 properties:
                   from:
                     description: From is the name of that member.
@@ -4532,19 +4545,21 @@ spec:
                 - time
                 type: object
               lastOrdinal:
-                description: LastOrdinal is the highest member number that was assigned.
-                  Numbers are never reused.
+                description: 'LastOrdinal is the highest member number that was assigned.
+                  Numbers are never reused. Internal: the operator''s record, not
+                  an API.'
                 format: int64
                 type: integer
               lastProgressTime:
-                description: LastProgressTime is when the operator last took a step,
+                description: 'LastProgressTime is when the operator last took a step,
                   or had nothing left to do. progressDeadlineSeconds counts from it.
+                  Internal: the operator''s record, not an API.'
                 format: date-time
                 type: string
               lastReplicas:
-                description: LastReplicas is the last value of spec.replicas above
+                description: 'LastReplicas is the last value of spec.replicas above
                   0. If a pause would lose data, the cluster keeps running at this
-                  size.
+                  size. Internal: the operator''s record, not an API.'
                 format: int32
                 type: integer
               lastSnapshot:
@@ -4591,9 +4606,10 @@ spec:
                         type: string
                       type: array
                     currentAt:
-                      description: CurrentAt is a time at which the member had every
+                      description: 'CurrentAt is a time at which the member had every
                         acknowledged write. For an unhealthy member, it is the last
-                        such time known.
+                        such time known. Internal: the operator''s record, not an
+                        API.'
                       format: date-time
                       type: string
                     dbSize:
@@ -4651,8 +4667,9 @@ spec:
                         is empty if there is none.
                       type: string
                     missedSince:
-                      description: MissedSince is when both the operator and the leader
-                        lost contact with the member.
+                      description: 'MissedSince is when both the operator and the
+                        leader lost contact with the member. Internal: the operator''s
+                        record, not an API.'
                       format: date-time
                       type: string
                     name:
@@ -4757,8 +4774,8 @@ spec:
                     format: date-time
                     type: string
                   specVersion:
-                    description: SpecVersion is the last spec.version with patches
-                      on.
+                    description: 'SpecVersion is the last spec.version with patches
+                      on. Internal: the operator''s record, not an API.'
                     type: string
                   startedAt:
                     description: StartedAt is when a run chose the target.
@@ -4772,17 +4789,19 @@ spec:
                     type: string
                 type: object
               peerTLSByDefault:
-                description: PeerTLSByDefault is true if members use mutual TLS with
+                description: 'PeerTLSByDefault is true if members use mutual TLS with
                   each other even without spec.tls.peer, unless spec.tls.plaintextPeers
                   is set. It is set when a new cluster bootstraps. Clusters that join
-                  or inherit members do not get it.
+                  or inherit members do not get it. Internal: the operator''s record,
+                  not an API.'
                 type: boolean
               promotion:
                 description: Promotion is set once a standby is promoted.
                 properties:
                   keepsAccess:
                     description: 'KeepsAccess is true if the primary''s users and
-                      roles take precedence over spec.auth: see status.auth.held.'
+                      roles take precedence over spec.auth: see status.auth.held.
+                      Internal: the operator''s record, not an API.'
                     type: boolean
                   time:
                     description: Time of the promotion.
@@ -4947,8 +4966,9 @@ spec:
                         - Failed
                         type: string
                       successor:
-                        description: Successor is the first new member. A request
-                          moves it to status.recovery.
+                        description: 'Successor is the first new member. A request
+                          moves it to status.recovery. Internal: the operator''s record,
+                          not an API.'
                         properties:
                           beside:
                             description: Beside is the PVC that the member shares
@@ -5072,9 +5092,10 @@ spec:
                     format: date-time
                     type: string
                   followsSpec:
-                    description: FollowsSpec is true if removing spec.recovery cancels
+                    description: 'FollowsSpec is true if removing spec.recovery cancels
                       the request. It is false for requests by older versions of kubectl
-                      etcd, which remove the field while the recovery runs.
+                      etcd, which remove the field while the recovery runs. Internal:
+                      the operator''s record, not an API.'
                     type: boolean
                   leaderVolume:
                     description: LeaderVolume is the PersistentVolumeClaim of the
@@ -5361,7 +5382,8 @@ spec:
                     - token
                     type: object
                   restore:
-                    description: Restore is how the first member gets this data.
+                    description: 'Restore is how the first member gets this data.
+                      Internal: the operator''s record, not an API.'
                     properties:
                       access:
                         enum:
@@ -5613,7 +5635,8 @@ spec:
                     format: date-time
                     type: string
                   successor:
-                    description: Successor is the first new member.
+                    description: 'Successor is the first new member. Internal: the
+                      operator''s record, not an API.'
                     properties:
                       beside:
                         description: Beside is the PVC that the member shares with
@@ -5686,7 +5709,8 @@ spec:
                       format: int64
                       type: integer
                     bytesInUse:
-                      description: BytesInUse is how much data the database held then.
+                      description: 'BytesInUse is how much data the database held
+                        then. Internal: the operator''s record, not an API.'
                       format: int64
                       type: integer
                     figure:
@@ -5695,8 +5719,9 @@ spec:
                         or HashingMembers.'
                       type: string
                     limitsHash:
-                      description: LimitsHash covers the members with their CPU, memory,
-                        quota and volume size, at the time of the step.
+                      description: 'LimitsHash covers the members with their CPU,
+                        memory, quota and volume size, at the time of the step. Internal:
+                        the operator''s record, not an API.'
                       type: string
                     member:
                       description: Member is the name of the affected member, if any.
@@ -5704,7 +5729,7 @@ spec:
                     outcome:
                       description: Outcome is Pending, Helped, NoEffect or OOMKilled.
                         After NoEffect or OOMKilled, the step is not retried until
-                        limitsHash or bytesInUse changes.
+                        the members, their limits or the amount of data change.
                       type: string
                     step:
                       description: Step is MoveLeader, MoveClients, Defragment, Compact
@@ -5737,7 +5762,8 @@ spec:
                       type: string
                     lastOrdinal:
                       description: 'LastOrdinal is status.lastOrdinal at that time:
-                        the new member gets the next one.'
+                        the new member gets the next one. Internal: the operator''s
+                        record, not an API.'
                       format: int64
                       type: integer
                     member:
@@ -5761,7 +5787,8 @@ spec:
                   type: object
                 type: array
               requests:
-                description: Requests are what annotations have asked for.
+                description: 'Requests are what annotations have asked for. Internal:
+                  the operator''s record, not an API.'
                 properties:
                   downgrade:
                     description: Downgrade is the minor version that members may go
@@ -5806,8 +5833,9 @@ spec:
                 - timeline
                 type: object
               restoredVolumes:
-                description: RestoredVolumes is set if the cluster has bootstrapped
-                  from the volumes of a previous cluster with its name.
+                description: 'RestoredVolumes is set if the cluster has bootstrapped
+                  from the volumes of a previous cluster with its name. Internal:
+                  the operator''s record, not an API.'
                 properties:
                   names:
                     description: Names are the names of the PVCs.
@@ -5889,7 +5917,8 @@ spec:
                         format: date-time
                         type: string
                       template:
-                        description: Template is the hash of the template.
+                        description: 'Template is the hash of the template. Internal:
+                          the operator''s record, not an API.'
                         type: string
                       time:
                         description: Time is when the operator decided to roll back.
@@ -5910,8 +5939,9 @@ spec:
                         description: Image is the checked entry of etcdImages.
                         type: string
                       imageFailed:
-                        description: ImageFailed is true if the kubelet could not
-                          pull or start Image.
+                        description: 'ImageFailed is true if the kubelet could not
+                          pull or start Image. Internal: the operator''s record, not
+                          an API.'
                         type: boolean
                       message:
                         description: Message describes why the check failed or was
@@ -5923,7 +5953,8 @@ spec:
                       template:
                         description: 'Template is the hash of the settings that were
                           checked: the version, the options, the limits, the source
-                          of the image, and the last requested restart.'
+                          of the image, and the last requested restart. Internal:
+                          the operator''s record, not an API.'
                         type: string
                       time:
                         description: Time is when the check ended.
@@ -5961,9 +5992,9 @@ spec:
                       type: string
                     type: array
                   currentAt:
-                    description: CurrentAt is a time at which the member had every
+                    description: 'CurrentAt is a time at which the member had every
                       acknowledged write. For an unhealthy member, it is the last
-                      such time known.
+                      such time known. Internal: the operator''s record, not an API.'
                     format: date-time
                     type: string
                   dbSize:
@@ -6019,8 +6050,9 @@ spec:
                       empty if there is none.
                     type: string
                   missedSince:
-                    description: MissedSince is when both the operator and the leader
-                      lost contact with the member.
+                    description: 'MissedSince is when both the operator and the leader
+                      lost contact with the member. Internal: the operator''s record,
+                      not an API.'
                     format: date-time
                     type: string
                   name:
@@ -6094,8 +6126,9 @@ spec:
                     description: Comparison is how the standby differs from its primary.
                     properties:
                       ancestors:
-                        description: Ancestors are the points at which the followed
-                          timeline and its predecessors branched off.
+                        description: 'Ancestors are the points at which the followed
+                          timeline and its predecessors branched off. Internal: the
+                          operator''s record, not an API.'
                         items:
                           description: ArchivePoint is a point in an archive that
                             can be restored.
@@ -6121,8 +6154,9 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       authOff:
-                        description: AuthOff is true if authentication is disabled
-                          on the primary.
+                        description: 'AuthOff is true if authentication is disabled
+                          on the primary. Internal: the operator''s record, not an
+                          API.'
                         type: boolean
                       differences:
                         description: Differences lists the differences that do not
@@ -6165,7 +6199,8 @@ spec:
                           not serve the primary's clients, and how to fix that.
                         type: string
                       since:
-                        description: Since is when the followed timeline began.
+                        description: 'Since is when the followed timeline began. Internal:
+                          the operator''s record, not an API.'
                         format: date-time
                         type: string
                     type: object
@@ -7296,9 +7331,10 @@ spec:
                     description: Client is the state of TLS between clients and members.
                     properties:
                       atOnce:
-                        description: AtOnce is true if the members have to be restarted
+                        description: 'AtOnce is true if the members have to be restarted
                           although not all of them are healthy, because they do not
-                          accept each other's certificates any more.
+                          accept each other''s certificates any more. Internal: the
+                          operator''s record, not an API.'
                         type: boolean
                       bundle:
                         description: Bundle is the hash of the trusted CAs that members
@@ -7379,17 +7415,19 @@ spec:
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
                       unfitForNewMembers:
-                        description: UnfitForNewMembers is true if a certificate names
-                          only the current members.
+                        description: 'UnfitForNewMembers is true if a certificate
+                          names only the current members. Internal: the operator''s
+                          record, not an API.'
                         type: boolean
                     type: object
                   peer:
                     description: Peer is the state of TLS between members.
                     properties:
                       atOnce:
-                        description: AtOnce is true if the members have to be restarted
+                        description: 'AtOnce is true if the members have to be restarted
                           although not all of them are healthy, because they do not
-                          accept each other's certificates any more.
+                          accept each other''s certificates any more. Internal: the
+                          operator''s record, not an API.'
                         type: boolean
                       bundle:
                         description: Bundle is the hash of the trusted CAs that members
@@ -7470,8 +7508,9 @@ spec:
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
                       unfitForNewMembers:
-                        description: UnfitForNewMembers is true if a certificate names
-                          only the current members.
+                        description: 'UnfitForNewMembers is true if a certificate
+                          names only the current members. Internal: the operator''s
+                          record, not an API.'
                         type: boolean
                     type: object
                 type: object
@@ -10964,8 +11003,9 @@ spec:
               it.
             properties:
               conditions:
-                description: Conditions are Ready, Joined, VersionDrifted, PodPending,
-                  and VolumeExpanding while the volume is smaller than the spec requires.
+                description: Conditions are Ready, Joined, VersionDrifted and PodPending.
+                  VolumeExpanding and VolumeModifying are True while the volume lacks
+                  the size or the VolumeAttributesClass of the spec.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -11026,8 +11066,9 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               defragmentation:
-                description: Defragmentation is the last defragmentation of the member
-                  that an EtcdDefrag requested.
+                description: 'Defragmentation is the last defragmentation of the member
+                  that an EtcdDefrag requested. Internal: the operator''s record,
+                  not an API.'
                 properties:
                   dbSizeAfter:
                     description: DBSizeAfter is the size of the database after the
@@ -11068,8 +11109,9 @@ spec:
                   is absent if there is no problem.
                 properties:
                   emptyVolumeUID:
-                    description: EmptyVolumeUID is the UID of the volume if the launcher
-                      found no data on it at all.
+                    description: 'EmptyVolumeUID is the UID of the volume if the launcher
+                      found no data on it at all. Internal: the operator''s record,
+                      not an API.'
                     type: string
                   exitCode:
                     description: ExitCode of the etcd container, if it exited.
@@ -11079,21 +11121,23 @@ spec:
                     description: Message describes the failure.
                     type: string
                   nodeOff:
-                    description: NodeOff is true if the member's data is only on nodes
-                      that were deleted or are shut down.
+                    description: 'NodeOff is true if the member''s data is only on
+                      nodes that were deleted or are shut down. Internal: the operator''s
+                      record, not an API.'
                     type: boolean
                   proven:
-                    description: Proven is true if etcd itself has found that its
+                    description: 'Proven is true if etcd itself has found that its
                       data cannot be used. The operator then does not wait for the
-                      failure to repeat before it replaces the member.
+                      failure to repeat before it replaces the member. Internal: the
+                      operator''s record, not an API.'
                     type: boolean
                   reason:
                     description: Reason is one of the failures that are defined in
                       this package, for example DataLost.
                     type: string
                   restartCount:
-                    description: RestartCount of the etcd container when Times was
-                      last updated.
+                    description: 'RestartCount of the etcd container when Times was
+                      last updated. Internal: the operator''s record, not an API.'
                     format: int32
                     type: integer
                   since:
@@ -11111,9 +11155,9 @@ spec:
                 - reason
                 type: object
               grant:
-                description: Grant is the single permission to start etcd on an empty
+                description: 'Grant is the single permission to start etcd on an empty
                   volume. It is recorded as used before the Pod with this permission
-                  can start.
+                  can start. Internal: the operator''s record, not an API.'
                 properties:
                   podUID:
                     description: PodUID is the UID of the Pod that the grant was used
@@ -11130,9 +11174,10 @@ spec:
                 - state
                 type: object
               incarnation:
-                description: Incarnation binds the member ID to the volume that holds
-                  the member's Raft state. It is recorded once, before the member
-                  can vote on writes of clients.
+                description: 'Incarnation binds the member ID to the volume that holds
+                  the member''s Raft state. It is recorded once, before the member
+                  can vote on writes of clients. Internal: the operator''s record,
+                  not an API.'
                 properties:
                   memberID:
                     description: MemberID is etcd's member ID in hexadecimal.
@@ -11146,8 +11191,8 @@ spec:
                 - volumeUID
                 type: object
               isVoter:
-                description: IsVoter is true once the member votes, and status.incarnation
-                  records its member ID and its volume.
+                description: IsVoter is true once the member votes, and the operator
+                  has recorded its member ID and its volume.
                 type: boolean
               memberID:
                 description: MemberID is etcd's member ID in hexadecimal.
@@ -11181,8 +11226,9 @@ spec:
                 description: Version of etcd that the Pod runs.
                 type: string
               volumeUID:
-                description: VolumeUID is the UID of the PersistentVolumeClaim; with
-                  medium Memory, the UID of the Pod.
+                description: 'VolumeUID is the UID of the PersistentVolumeClaim; with
+                  medium Memory, the UID of the Pod. Internal: the operator''s record,
+                  not an API.'
                 type: string
             type: object
         required:
@@ -11832,8 +11878,9 @@ spec:
                 format: int32
                 type: integer
               clusterUID:
-                description: ClusterUID is the UID of the EtcdCluster to save. A later
-                  EtcdCluster of the same name is not saved.
+                description: 'ClusterUID is the UID of the EtcdCluster to save. A
+                  later EtcdCluster of the same name is not saved. Internal: the operator''s
+                  record, not an API.'
                 type: string
               completedAt:
                 description: CompletedAt is when the phase became Complete or Failed.
@@ -11844,6 +11891,7 @@ spec:
                   Conditions describe the state of the snapshot. Ready (True once Complete), Reconciling and Stalled follow kstatus.
 
                     - Complete, Failed: the snapshot has ended.
+                    - Queued: an attempt to save waits for a concurrency slot.
                     - Drilling: a verification is running, or waits to begin.
                     - Unavailable: the store no longer has the snapshot, or does not give it back.
                     - Verified: the result of verifications. True if the restored data matched, False if it did not. A later verification that cannot be completed does not change it.
@@ -11911,8 +11959,9 @@ spec:
                   a disk or a quota. Its concurrency slot is released meanwhile.
                 type: boolean
               lastAttemptEndedAt:
-                description: LastAttemptEndedAt is when the last attempt failed. The
-                  wait before the next one gets longer each time.
+                description: 'LastAttemptEndedAt is when the last attempt failed.
+                  The wait before the next one gets longer each time. Internal: the
+                  operator''s record, not an API.'
                 format: date-time
                 type: string
               lastProblem:
@@ -11944,8 +11993,9 @@ spec:
                 - Failed
                 type: string
               prefixKeys:
-                description: PrefixKeys are the age public keys that the snapshots
+                description: 'PrefixKeys are the age public keys that the snapshots
                   under the same prefix were encrypted for when this one was saved.
+                  Internal: the operator''s record, not an API.'
                 items:
                   type: string
                 type: array
@@ -12814,7 +12864,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   keys:
-                    description: Keys are the encryption keys of the archive.
+                    description: 'Keys are the encryption keys of the archive. Internal:
+                      the operator''s record, not an API.'
                     items:
                       description: ArchiveKey is an encryption key of a timeline.
                       properties:
@@ -12859,8 +12910,9 @@ spec:
                     - outcome
                     type: object
                   prunedFor:
-                    description: PrunedFor is a digest of the oldest snapshots when
-                      the archive was last pruned.
+                    description: 'PrunedFor is a digest of the oldest snapshots when
+                      the archive was last pruned. Internal: the operator''s record,
+                      not an API.'
                     type: string
                   restorableSince:
                     description: RestorableSince is the earliest time of this timeline
@@ -12884,9 +12936,10 @@ spec:
                 format: int32
                 type: integer
               expectedSince:
-                description: ExpectedSince is the time since which snapshots have
+                description: 'ExpectedSince is the time since which snapshots have
                   been expected without interruption. It is unset while the schedule
-                  is suspended or the cluster is paused.
+                  is suspended or the cluster is paused. Internal: the operator''s
+                  record, not an API.'
                 format: date-time
                 type: string
               lastFailure:

@@ -53,7 +53,8 @@ sed -e '1,/^page: |$/d' -e 's/^  //' "$scratch/runbooks.yaml" >docs/reference/al
 page=$(sed '/^<!-- Generated from hack\/suites.txt/q' test/README.md && echo && hack/suites.sh table)
 printf '%s\n' "$page" >test/README.md
 
-"$tools/crd-ref-docs" --source-path=api --config=hack/api-reference.yaml --renderer=markdown \
+go -C hack/tools/codegen run ./api-reference "$PWD/api/v1alpha2" >"$scratch/api-reference.yaml"
+"$tools/crd-ref-docs" --source-path=api --config="$scratch/api-reference.yaml" --renderer=markdown \
 	--output-path=docs/reference/api.md --log-level=ERROR
 # crd-ref-docs prints some markers as Go structs, and leaves placeholders such as <cluster> to be taken for HTML tags.
 page=$(sed -E -e "s/items:XValidation: [^<]*'\)? ([^<]*[^ ]) +<nil>../\1/g" \

@@ -66,11 +66,13 @@ type ContinuousStatus struct {
 	// +optional
 	Sealed bool `json:"sealed,omitempty"`
 	// Keys are the encryption keys of the archive.
+	// Internal: the operator's record, not an API.
 	//
 	// +listType=atomic
 	// +optional
 	Keys []ArchiveKey `json:"keys,omitempty"`
 	// PrunedFor is a digest of the oldest snapshots when the archive was last pruned.
+	// Internal: the operator's record, not an API.
 	// +optional
 	PrunedFor string `json:"prunedFor,omitempty"`
 	// Proof is the last conclusive verification of the archive against a snapshot.

@@ -35,9 +35,11 @@ type AutoscalingStatus struct {
 	// +optional
 	Time *metav1.Time `json:"time,omitempty"`
 	// PolicyHash identifies the spec of the autoscaler at that time.
+	// Internal: the operator's record, not an API.
 	// +optional
 	PolicyHash string `json:"policyHash,omitempty"`
 	// ResourcesHash identifies spec.resources at that time. It is unset once they have changed.
+	// Internal: the operator's record, not an API.
 	// +optional
 	ResourcesHash string `json:"resourcesHash,omitempty"`
 	// Failure says why the last recommendation was rolled back.

@@ -59,6 +59,7 @@ type ConsistencyCheck struct {
 	Groups [][]string `json:"groups,omitempty"`
 	// SnapshotsReceived maps each voter's ID to the number of Raft snapshots that it has received since it started. An increase
 	// means that its data is a copy of the sender's.
+	// Internal: the operator's record, not an API.
 	// +optional
 	SnapshotsReceived map[string]int64 `json:"snapshotsReceived,omitempty"`
 	// Message describes the result.

@@ -36,9 +36,11 @@ type MemberSummary struct {
 	// +optional
 	UnhealthySince *metav1.Time `json:"unhealthySince,omitempty"`
 	// CurrentAt is a time at which the member had every acknowledged write. For an unhealthy member, it is the last such time known.
+	// Internal: the operator's record, not an API.
 	// +optional
 	CurrentAt *metav1.Time `json:"currentAt,omitempty"`
 	// MissedSince is when both the operator and the leader lost contact with the member.
+	// Internal: the operator's record, not an API.
 	// +optional
 	MissedSince *metav1.Time `json:"missedSince,omitempty"`
 	// NotServing is set while a voter runs without serving.

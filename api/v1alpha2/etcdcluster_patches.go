@@ -28,6 +28,7 @@ type PatchStatus struct {
 	// +optional
 	Version string `json:"version,omitempty"`
 	// SpecVersion is the last spec.version with patches on.
+	// Internal: the operator's record, not an API.
 	// +optional
 	SpecVersion string `json:"specVersion,omitempty"`
 	// NextRun is in the past while a run waits.

@@ -126,6 +126,7 @@ type RecoveryPreparation struct {
 	// +optional
 	Message string `json:"message,omitempty"`
 	// Successor is the first new member. A request moves it to status.recovery.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Successor *RecoverySuccessor `json:"successor,omitempty"`
 	// ProvenSettings is true if that member uses the last known good configuration, status.template, instead of the spec.
@@ -242,6 +243,7 @@ type RecoveryStatus struct {
 	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
 	// FollowsSpec is true if removing spec.recovery cancels the request. It is false for requests by older versions of kubectl etcd,
 	// which remove the field while the recovery runs.
+	// Internal: the operator's record, not an API.
 	// +optional
 	FollowsSpec bool `json:"followsSpec,omitempty"`
 	// StoppedAt is when all previous members were gone. Every lost write lies between data.writtenAt and this time.
@@ -254,9 +256,11 @@ type RecoveryStatus struct {
 	// +optional
 	Data *RecoveryData `json:"data,omitempty"`
 	// Restore is how the first member gets this data.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Restore *MemberRestore `json:"restore,omitempty"`
 	// Successor is the first new member.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Successor *RecoverySuccessor `json:"successor,omitempty"`
 	// ProvenSettings is true while the first new member uses the last known good configuration, status.template, instead of the spec.

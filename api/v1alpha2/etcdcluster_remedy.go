@@ -20,11 +20,13 @@ type RemedyRecord struct {
 	// After is the value when the outcome was determined.
 	// +optional
 	After *int64 `json:"after,omitempty"`
-	// Outcome is Pending, Helped, NoEffect or OOMKilled. After NoEffect or OOMKilled, the step is not retried until limitsHash or
-	// bytesInUse changes.
+	// Outcome is Pending, Helped, NoEffect or OOMKilled. After NoEffect or OOMKilled, the step is not retried until the members,
+	// their limits or the amount of data change.
 	Outcome string `json:"outcome"`
 	// LimitsHash covers the members with their CPU, memory, quota and volume size, at the time of the step.
+	// Internal: the operator's record, not an API.
 	LimitsHash string `json:"limitsHash"`
 	// BytesInUse is how much data the database held then.
+	// Internal: the operator's record, not an API.
 	BytesInUse int64 `json:"bytesInUse"`
 }

@@ -128,6 +128,7 @@ type RolloutStatus struct {
 // FailedRollout is a template that a member failed to start with.
 type FailedRollout struct {
 	// Template is the hash of the template.
+	// Internal: the operator's record, not an API.
 	Template string `json:"template"`
 	// Member is the name of the member that failed to start.
 	Member string `json:"member"`
@@ -173,11 +174,13 @@ const (
 type RehearsalStatus struct {
 	// Template is the hash of the settings that were checked: the version, the options, the limits, the source of the
 	// image, and the last requested restart.
+	// Internal: the operator's record, not an API.
 	Template string `json:"template"`
 	// Image is the checked entry of etcdImages.
 	// +optional
 	Image string `json:"image,omitempty"`
 	// ImageFailed is true if the kubelet could not pull or start Image.
+	// Internal: the operator's record, not an API.
 	// +optional
 	ImageFailed bool `json:"imageFailed,omitempty"`
 	// Result is Passed, Failed or Prevented.

@@ -205,6 +205,7 @@ type PlaneTLSStatus struct {
 	CAs []TrustedCA `json:"cas,omitempty"`
 	// AtOnce is true if the members have to be restarted although not all of them are healthy, because they do not accept
 	// each other's certificates any more.
+	// Internal: the operator's record, not an API.
 	// +optional
 	AtOnce bool `json:"atOnce,omitempty"`
 	// NotAfter is when the first certificate of a member expires.
@@ -222,6 +223,7 @@ type PlaneTLSStatus struct {
 	// +optional
 	LeftoverCAs []string `json:"leftoverCAs,omitempty"`
 	// UnfitForNewMembers is true if a certificate names only the current members.
+	// Internal: the operator's record, not an API.
 	// +optional
 	UnfitForNewMembers bool `json:"unfitForNewMembers,omitempty"`
 	// Message describes the state.
@@ -366,22 +368,26 @@ type AuthStatus struct {
 	// +optional
 	KeptOn bool `json:"keptOn,omitempty"`
 	// Users that the operator created, other than root. It never changes other users.
+	// Internal: the operator's record, not an API.
 	//
 	// +listType=map
 	// +listMapKey=name
 	// +optional
 	Users []AuthUserRecord `json:"users,omitempty"`
 	// Roles that the operator created. It never changes other roles.
+	// Internal: the operator's record, not an API.
 	//
 	// +listType=set
 	// +optional
 	Roles []string `json:"roles,omitempty"`
 	// Adopted matters for a cluster that was restored from a snapshot, whose data may already have users and roles of
 	// spec.auth. It is true once the operator has recorded those as its own. After that, it changes only recorded ones.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Adopted bool `json:"adopted,omitempty"`
 	// Held lists the users, roles and passwords for which a promoted standby keeps the primary's state although spec.auth differs.
 	// Each value identifies the entry's declaration at the promotion. The operator reconciles the entry once that declaration changes.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Held map[string]string `json:"held,omitempty"`
 }

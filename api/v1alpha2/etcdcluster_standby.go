@@ -34,12 +34,15 @@ type StandbyComparison struct {
 	// +optional
 	Differences []string `json:"differences,omitempty"`
 	// AuthOff is true if authentication is disabled on the primary.
+	// Internal: the operator's record, not an API.
 	// +optional
 	AuthOff bool `json:"authOff,omitempty"`
 	// Since is when the followed timeline began.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
 	// Ancestors are the points at which the followed timeline and its predecessors branched off.
+	// Internal: the operator's record, not an API.
 	// +listType=atomic
 	// +optional
 	Ancestors []ArchivePoint `json:"ancestors,omitempty"`
@@ -55,6 +58,7 @@ type PromotionStatus struct {
 	// Time of the promotion.
 	Time metav1.Time `json:"time"`
 	// KeepsAccess is true if the primary's users and roles take precedence over spec.auth: see status.auth.held.
+	// Internal: the operator's record, not an API.
 	// +optional
 	KeepsAccess bool `json:"keepsAccess,omitempty"`
 }

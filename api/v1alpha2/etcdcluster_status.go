@@ -14,8 +14,9 @@ type EtcdClusterStatus struct {
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// Conditions describe the state of the cluster. Ready, Reconciling and Stalled follow kstatus. The others are
-	// Available, Progressing, Degraded, EvenSize, QuotaNearVolumeSize, SmallVolume, VolumeGrowthBlocked and AtRisk.
+	// Conditions describe the state of the cluster. Ready, Reconciling and Stalled follow kstatus. Available is True while
+	// the cluster serves, Progressing while it changes, and Degraded while it tolerates fewer failures than it should.
+	// Features and warnings add further types, such as TLSReady and AtRisk. Many of them are present only while they apply.
 	//
 	// +listType=map
 	// +listMapKey=type
@@ -37,6 +38,7 @@ type EtcdClusterStatus struct {
 
 	// LastReplicas is the last value of spec.replicas above 0. If a pause would lose data, the cluster keeps running at
 	// this size.
+	// Internal: the operator's record, not an API.
 	// +optional
 	LastReplicas int32 `json:"lastReplicas,omitempty"`
 
@@ -55,6 +57,7 @@ type EtcdClusterStatus struct {
 
 	// InitialMembers are the names of the members that bootstrap the cluster. They are recorded before the first of them is
 	// created. Only a recovery changes them.
+	// Internal: the operator's record, not an API.
 	// +optional
 	InitialMembers []string `json:"initialMembers,omitempty"`
 
@@ -70,10 +73,12 @@ type EtcdClusterStatus struct {
 
 	// PeerTLSByDefault is true if members use mutual TLS with each other even without spec.tls.peer, unless spec.tls.plaintextPeers is
 	// set. It is set when a new cluster bootstraps. Clusters that join or inherit members do not get it.
+	// Internal: the operator's record, not an API.
 	// +optional
 	PeerTLSByDefault bool `json:"peerTLSByDefault,omitempty"`
 
 	// LastOrdinal is the highest member number that was assigned. Numbers are never reused.
+	// Internal: the operator's record, not an API.
 	// +optional
 	LastOrdinal int64 `json:"lastOrdinal,omitempty"`
 
@@ -86,6 +91,7 @@ type EtcdClusterStatus struct {
 	Auth *AuthStatus `json:"auth,omitempty"`
 
 	// AuthHistory keeps removed users and roles from coming back with a restore.
+	// Internal: the operator's record, not an API.
 	// +optional
 	AuthHistory *AuthHistory `json:"authHistory,omitempty"`
 
@@ -162,10 +168,12 @@ type EtcdClusterStatus struct {
 	Remedies []RemedyRecord `json:"remedies,omitempty"`
 
 	// ContainerRestart is set while the operator restarts the container of a member, until the member is ready again.
+	// Internal: the operator's record, not an API.
 	// +optional
 	ContainerRestart *ContainerRestart `json:"containerRestart,omitempty"`
 
 	// LastHandover is the last attempt to transfer leadership away from a slow member.
+	// Internal: the operator's record, not an API.
 	// +optional
 	LastHandover *Handover `json:"lastHandover,omitempty"`
 
@@ -180,11 +188,13 @@ type EtcdClusterStatus struct {
 
 	// CorruptSince is when the operator first saw etcd's alarm CORRUPT. It is unset while the alarm is not raised. Only a
 	// later comparison of the data clears the alarm.
+	// Internal: the operator's record, not an API.
 	// +optional
 	CorruptSince *metav1.Time `json:"corruptSince,omitempty"`
 
 	// Compaction is the last compaction that the operator has planned or done to free space in the database. It is unset
 	// while the database is well below its quota.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Compaction *HistoryCompaction `json:"compaction,omitempty"`
 
@@ -202,6 +212,7 @@ type EtcdClusterStatus struct {
 	Rollout *RolloutStatus `json:"rollout,omitempty"`
 
 	// Requests are what annotations have asked for.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Requests *RecordedRequests `json:"requests,omitempty"`
 
@@ -249,6 +260,7 @@ type EtcdClusterStatus struct {
 	RestoredFrom *ArchivePoint `json:"restoredFrom,omitempty"`
 
 	// Ancestors are the points at which the timeline in restoredFrom and its predecessors branched off, newest first.
+	// Internal: the operator's record, not an API.
 	//
 	// +listType=atomic
 	// +optional
@@ -263,6 +275,7 @@ type EtcdClusterStatus struct {
 	Promotion *PromotionStatus `json:"promotion,omitempty"`
 
 	// FirstDataChosen is true if a user has chosen the initial data of the cluster.
+	// Internal: the operator's record, not an API.
 	// +optional
 	FirstDataChosen bool `json:"firstDataChosen,omitempty"`
 
@@ -271,11 +284,13 @@ type EtcdClusterStatus struct {
 	FirstData *FirstData `json:"firstData,omitempty"`
 
 	// RestoredVolumes is set if the cluster has bootstrapped from the volumes of a previous cluster with its name.
+	// Internal: the operator's record, not an API.
 	// +optional
 	RestoredVolumes *RestoredVolumesStatus `json:"restoredVolumes,omitempty"`
 
 	// HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million, or 1 before the first key.
 	// After a recovery, all revisions are above it, so that clients never mistake old data for new.
+	// Internal: the operator's record, not an API.
 	// +optional
 	HighestRevision int64 `json:"highestRevision,omitempty"`
 
@@ -305,6 +320,7 @@ type EtcdClusterStatus struct {
 
 	// LastProgressTime is when the operator last took a step, or had nothing left to do. progressDeadlineSeconds counts
 	// from it.
+	// Internal: the operator's record, not an API.
 	// +optional
 	LastProgressTime *metav1.Time `json:"lastProgressTime,omitempty"`
 
@@ -427,6 +443,7 @@ type ReplacementRecord struct {
 	// +optional
 	Node string `json:"node,omitempty"`
 	// LastOrdinal is status.lastOrdinal at that time: the new member gets the next one.
+	// Internal: the operator's record, not an API.
 	// +optional
 	LastOrdinal int64 `json:"lastOrdinal,omitempty"`
 	// GivenUp says why the operator aborted the member's move to another node. The member then stays where it is.

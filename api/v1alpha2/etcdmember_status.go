@@ -8,8 +8,8 @@ type EtcdMemberStatus struct {
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// Conditions are Ready, Joined, VersionDrifted, PodPending, and VolumeExpanding while the volume is smaller than the spec
-	// requires.
+	// Conditions are Ready, Joined, VersionDrifted and PodPending. VolumeExpanding and VolumeModifying are True while the volume
+	// lacks the size or the VolumeAttributesClass of the spec.
 	//
 	// +listType=map
 	// +listMapKey=type
@@ -20,17 +20,19 @@ type EtcdMemberStatus struct {
 	// +optional
 	MemberID string `json:"memberID,omitempty"`
 
-	// IsVoter is true once the member votes, and status.incarnation records its member ID and its volume.
+	// IsVoter is true once the member votes, and the operator has recorded its member ID and its volume.
 	// +optional
 	IsVoter bool `json:"isVoter,omitempty"`
 
 	// Incarnation binds the member ID to the volume that holds the member's Raft state. It is recorded once, before the member
 	// can vote on writes of clients.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Incarnation *MemberIncarnation `json:"incarnation,omitempty"`
 
 	// Grant is the single permission to start etcd on an empty volume. It is recorded as used before the Pod with this
 	// permission can start.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Grant *StartGrant `json:"grant,omitempty"`
 
@@ -39,6 +41,7 @@ type EtcdMemberStatus struct {
 	Failure *MemberFailure `json:"failure,omitempty"`
 
 	// Defragmentation is the last defragmentation of the member that an EtcdDefrag requested.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Defragmentation *MemberDefragmentation `json:"defragmentation,omitempty"`
 
@@ -55,6 +58,7 @@ type EtcdMemberStatus struct {
 	// +optional
 	PVCName string `json:"pvcName,omitempty"`
 	// VolumeUID is the UID of the PersistentVolumeClaim; with medium Memory, the UID of the Pod.
+	// Internal: the operator's record, not an API.
 	// +optional
 	VolumeUID string `json:"volumeUID,omitempty"`
 
@@ -118,18 +122,22 @@ type MemberFailure struct {
 	Times int32 `json:"times,omitempty"`
 	// Proven is true if etcd itself has found that its data cannot be used. The operator then does not wait for the failure to
 	// repeat before it replaces the member.
+	// Internal: the operator's record, not an API.
 	// +optional
 	Proven bool `json:"proven,omitempty"`
 	// RestartCount of the etcd container when Times was last updated.
+	// Internal: the operator's record, not an API.
 	// +optional
 	RestartCount int32 `json:"restartCount,omitempty"`
 	// ExitCode of the etcd container, if it exited.
 	// +optional
 	ExitCode *int32 `json:"exitCode,omitempty"`
 	// NodeOff is true if the member's data is only on nodes that were deleted or are shut down.
+	// Internal: the operator's record, not an API.
 	// +optional
 	NodeOff bool `json:"nodeOff,omitempty"`
 	// EmptyVolumeUID is the UID of the volume if the launcher found no data on it at all.
+	// Internal: the operator's record, not an API.
 	// +optional
 	EmptyVolumeUID string `json:"emptyVolumeUID,omitempty"`
 }

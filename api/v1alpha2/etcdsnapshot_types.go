@@ -138,6 +138,7 @@ type EtcdSnapshotStatus struct {
 	AcceptedAt *metav1.Time `json:"acceptedAt,omitempty"`
 
 	// ClusterUID is the UID of the EtcdCluster to save. A later EtcdCluster of the same name is not saved.
+	// Internal: the operator's record, not an API.
 	// +optional
 	ClusterUID types.UID `json:"clusterUID,omitempty"`
 
@@ -157,6 +158,7 @@ type EtcdSnapshotStatus struct {
 	Attempts int32 `json:"attempts,omitempty"`
 
 	// LastAttemptEndedAt is when the last attempt failed. The wait before the next one gets longer each time.
+	// Internal: the operator's record, not an API.
 	// +optional
 	LastAttemptEndedAt *metav1.Time `json:"lastAttemptEndedAt,omitempty"`
 
@@ -178,6 +180,7 @@ type EtcdSnapshotStatus struct {
 	Artifact *SnapshotArtifact `json:"artifact,omitempty"`
 
 	// PrefixKeys are the age public keys that the snapshots under the same prefix were encrypted for when this one was saved.
+	// Internal: the operator's record, not an API.
 	//
 	// +listType=atomic
 	// +optional
@@ -190,6 +193,7 @@ type EtcdSnapshotStatus struct {
 	// Conditions describe the state of the snapshot. Ready (True once Complete), Reconciling and Stalled follow kstatus.
 	//
 	//   - Complete, Failed: the snapshot has ended.
+	//   - Queued: an attempt to save waits for a concurrency slot.
 	//   - Drilling: a verification is running, or waits to begin.
 	//   - Unavailable: the store no longer has the snapshot, or does not give it back.
 	//   - Verified: the result of verifications. True if the restored data matched, False if it did not. A later

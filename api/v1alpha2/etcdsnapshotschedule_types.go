@@ -205,6 +205,7 @@ type EtcdSnapshotScheduleStatus struct {
 
 	// ExpectedSince is the time since which snapshots have been expected without interruption. It is unset while the
 	// schedule is suspended or the cluster is paused.
+	// Internal: the operator's record, not an API.
 	// +optional
 	ExpectedSince *metav1.Time `json:"expectedSince,omitempty"`
 

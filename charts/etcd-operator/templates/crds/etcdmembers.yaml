@@ -2687,8 +2687,9 @@ spec:
               it.
             properties:
               conditions:
-                description: Conditions are Ready, Joined, VersionDrifted, PodPending,
-                  and VolumeExpanding while the volume is smaller than the spec requires.
+                description: Conditions are Ready, Joined, VersionDrifted and PodPending.
+                  VolumeExpanding and VolumeModifying are True while the volume lacks
+                  the size or the VolumeAttributesClass of the spec.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -2749,8 +2750,9 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               defragmentation:
-                description: Defragmentation is the last defragmentation of the member
-                  that an EtcdDefrag requested.
+                description: 'Defragmentation is the last defragmentation of the member
+                  that an EtcdDefrag requested. Internal: the operator''s record,
+                  not an API.'
                 properties:
                   dbSizeAfter:
                     description: DBSizeAfter is the size of the database after the
@@ -2791,8 +2793,9 @@ spec:
                   is absent if there is no problem.
                 properties:
                   emptyVolumeUID:
-                    description: EmptyVolumeUID is the UID of the volume if the launcher
-                      found no data on it at all.
+                    description: 'EmptyVolumeUID is the UID of the volume if the launcher
+                      found no data on it at all. Internal: the operator''s record,
+                      not an API.'
                     type: string
                   exitCode:
                     description: ExitCode of the etcd container, if it exited.
@@ -2802,21 +2805,23 @@ spec:
                     description: Message describes the failure.
                     type: string
                   nodeOff:
-                    description: NodeOff is true if the member's data is only on nodes
-                      that were deleted or are shut down.
+                    description: 'NodeOff is true if the member''s data is only on
+                      nodes that were deleted or are shut down. Internal: the operator''s
+                      record, not an API.'
                     type: boolean
                   proven:
-                    description: Proven is true if etcd itself has found that its
+                    description: 'Proven is true if etcd itself has found that its
                       data cannot be used. The operator then does not wait for the
-                      failure to repeat before it replaces the member.
+                      failure to repeat before it replaces the member. Internal: the
+                      operator''s record, not an API.'
                     type: boolean
                   reason:
                     description: Reason is one of the failures that are defined in
                       this package, for example DataLost.
                     type: string
                   restartCount:
-                    description: RestartCount of the etcd container when Times was
-                      last updated.
+                    description: 'RestartCount of the etcd container when Times was
+                      last updated. Internal: the operator''s record, not an API.'
                     format: int32
                     type: integer
                   since:
@@ -2834,9 +2839,9 @@ spec:
                 - reason
                 type: object
               grant:
-                description: Grant is the single permission to start etcd on an empty
+                description: 'Grant is the single permission to start etcd on an empty
                   volume. It is recorded as used before the Pod with this permission
-                  can start.
+                  can start. Internal: the operator''s record, not an API.'
                 properties:
                   podUID:
                     description: PodUID is the UID of the Pod that the grant was used
@@ -2853,9 +2858,10 @@ spec:
                 - state
                 type: object
               incarnation:
-                description: Incarnation binds the member ID to the volume that holds
-                  the member's Raft state. It is recorded once, before the member
-                  can vote on writes of clients.
+                description: 'Incarnation binds the member ID to the volume that holds
+                  the member''s Raft state. It is recorded once, before the member
+                  can vote on writes of clients. Internal: the operator''s record,
+                  not an API.'
                 properties:
                   memberID:
                     description: MemberID is etcd's member ID in hexadecimal.
@@ -2869,8 +2875,8 @@ spec:
                 - volumeUID
                 type: object
               isVoter:
-                description: IsVoter is true once the member votes, and status.incarnation
-                  records its member ID and its volume.
+                description: IsVoter is true once the member votes, and the operator
+                  has recorded its member ID and its volume.
                 type: boolean
               memberID:
                 description: MemberID is etcd's member ID in hexadecimal.
@@ -2904,8 +2910,9 @@ spec:
                 description: Version of etcd that the Pod runs.
                 type: string
               volumeUID:
-                description: VolumeUID is the UID of the PersistentVolumeClaim; with
-                  medium Memory, the UID of the Pod.
+                description: 'VolumeUID is the UID of the PersistentVolumeClaim; with
+                  medium Memory, the UID of the Pod. Internal: the operator''s record,
+                  not an API.'
                 type: string
             type: object
         required:

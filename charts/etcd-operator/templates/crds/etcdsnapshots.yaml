@@ -625,8 +625,9 @@ spec:
                 format: int32
                 type: integer
               clusterUID:
-                description: ClusterUID is the UID of the EtcdCluster to save. A later
-                  EtcdCluster of the same name is not saved.
+                description: 'ClusterUID is the UID of the EtcdCluster to save. A
+                  later EtcdCluster of the same name is not saved. Internal: the operator''s
+                  record, not an API.'
                 type: string
               completedAt:
                 description: CompletedAt is when the phase became Complete or Failed.
@@ -637,6 +638,7 @@ spec:
                   Conditions describe the state of the snapshot. Ready (True once Complete), Reconciling and Stalled follow kstatus.
 
                     - Complete, Failed: the snapshot has ended.
+                    - Queued: an attempt to save waits for a concurrency slot.
                     - Drilling: a verification is running, or waits to begin.
                     - Unavailable: the store no longer has the snapshot, or does not give it back.
                     - Verified: the result of verifications. True if the restored data matched, False if it did not. A later verification that cannot be completed does not change it.
@@ -704,8 +706,9 @@ spec:
                   a disk or a quota. Its concurrency slot is released meanwhile.
                 type: boolean
               lastAttemptEndedAt:
-                description: LastAttemptEndedAt is when the last attempt failed. The
-                  wait before the next one gets longer each time.
+                description: 'LastAttemptEndedAt is when the last attempt failed.
+                  The wait before the next one gets longer each time. Internal: the
+                  operator''s record, not an API.'
                 format: date-time
                 type: string
               lastProblem:
@@ -737,8 +740,9 @@ spec:
                 - Failed
                 type: string
               prefixKeys:
-                description: PrefixKeys are the age public keys that the snapshots
+                description: 'PrefixKeys are the age public keys that the snapshots
                   under the same prefix were encrypted for when this one was saved.
+                  Internal: the operator''s record, not an API.'
                 items:
                   type: string
                 type: array

@@ -772,7 +772,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   keys:
-                    description: Keys are the encryption keys of the archive.
+                    description: 'Keys are the encryption keys of the archive. Internal:
+                      the operator''s record, not an API.'
                     items:
                       description: ArchiveKey is an encryption key of a timeline.
                       properties:
@@ -817,8 +818,9 @@ spec:
                     - outcome
                     type: object
                   prunedFor:
-                    description: PrunedFor is a digest of the oldest snapshots when
-                      the archive was last pruned.
+                    description: 'PrunedFor is a digest of the oldest snapshots when
+                      the archive was last pruned. Internal: the operator''s record,
+                      not an API.'
                     type: string
                   restorableSince:
                     description: RestorableSince is the earliest time of this timeline
@@ -842,9 +844,10 @@ spec:
                 format: int32
                 type: integer
               expectedSince:
-                description: ExpectedSince is the time since which snapshots have
+                description: 'ExpectedSince is the time since which snapshots have
                   been expected without interruption. It is unset while the schedule
-                  is suspended or the cluster is paused.
+                  is suspended or the cluster is paused. Internal: the operator''s
+                  record, not an API.'
                 format: date-time
                 type: string
               lastFailure:
