@@ -4004,7 +4004,7 @@ spec:
                 description: DefaultNetworkPolicy is true if the cluster admits only
                   its own namespace whenever clients need neither a certificate nor
                   a password. It is set at the bootstrap. Clusters that were taken
-                  over, have joined, or come from older operators do not have it.
+                  over or have joined lack it, and a stored one may.
                 type: boolean
               externalEndpoints:
                 description: ExternalEndpoints are the addresses and ports at which
@@ -5092,10 +5092,9 @@ spec:
                     format: date-time
                     type: string
                   followsSpec:
-                    description: 'FollowsSpec is true if removing spec.recovery cancels
-                      the request. It is false for requests by older versions of kubectl
-                      etcd, which remove the field while the recovery runs. Internal:
-                      the operator''s record, not an API.'
+                    description: 'FollowsSpec is true for a request from spec.recovery:
+                      removing that field cancels it. The operator does not read this
+                      record. Internal: the operator''s record, not an API.'
                     type: boolean
                   leaderVolume:
                     description: LeaderVolume is the PersistentVolumeClaim of the
@@ -6112,8 +6111,7 @@ spec:
               spreadWithNodeAffinity:
                 description: SpreadWithNodeAffinity is true if a node affinity alone
                   does not disable the default spreading of members. It is set when
-                  the cluster is created. Clusters that older operator versions created
-                  do not have it.
+                  the cluster is created. A stored cluster may lack it.
                 type: boolean
               standby:
                 description: Standby says how far a standby has followed its archive.

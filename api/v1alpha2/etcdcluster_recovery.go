@@ -241,8 +241,7 @@ type RecoveryStatus struct {
 	// ExpiresAt is when the operator aborts the recovery, unless it has reached its next phase.
 	// +optional
 	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
-	// FollowsSpec is true if removing spec.recovery cancels the request. It is false for requests by older versions of kubectl etcd,
-	// which remove the field while the recovery runs.
+	// FollowsSpec is true for a request from spec.recovery: removing that field cancels it. The operator does not read this record.
 	// Internal: the operator's record, not an API.
 	// +optional
 	FollowsSpec bool `json:"followsSpec,omitempty"`
