@@ -76,7 +76,7 @@ type yearCluster struct {
 	}
 }
 
-// beginYear lets the last released operator create two clusters.
+// beginYear lets the operator of an earlier commit create two clusters.
 func beginYear(t *testing.T) *year {
 	deployRelease(t, releasedWithPromotions, "IMG=localhost/etcd-operator:released") // the upgrade changes the image, as a real one does
 	y := &year{t: t, began: time.Now(), class: testbed.ZonalVolumes(t, storagev1.VolumeBindingWaitForFirstConsumer, bed.ThreeZones)}
