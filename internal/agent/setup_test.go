@@ -291,7 +291,8 @@ func (w *testAgent) fails(t *testing.T, kind task.Kind, what task.Task, reason t
 	if report.Succeeded || report.Reason != reason || report.Artifact != nil || report.Message == "" {
 		t.Fatalf("%s: got %+v, want %s", kind, report, reason)
 	}
-	if kind != task.Fetch && reason != task.BadTask && !strings.HasSuffix(report.Message, "; "+hintFor(kind, what.Location, reason)) {
+	hasHint := kind != task.Fetch && reason != task.BadTask && reason != task.Interrupted
+	if hasHint && !strings.HasSuffix(report.Message, "; "+hintFor(kind, what.Location, reason)) {
 		t.Errorf("the message does not contain the hint: %s", report.Message)
 	}
 	return report.Message

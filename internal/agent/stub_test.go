@@ -193,7 +193,7 @@ func TestADamagedTreeFailsAVerificationWithoutACrash(t *testing.T) {
 	etcdtest.NeedReal(t)
 	g, w, m, dir := gomega.NewWithT(t), newTestAgent(t), startEtcd(t, "3.6.16"), t.TempDir()
 	w.agent.Roots.Programs = filepath.Dir(etcdtest.Program(t, "etcd-v3.6.16/etcd"))
-	m.put(t, 200, 1024)
+	m.put(t, 200, minStubBytes/200) // large enough for a stub
 	data := orPanic(io.ReadAll(orPanic(m.client.SnapshotWithVersion(t.Context())).Snapshot))
 	for _, revision := range []byte{20, 60, 100} { // these rows get out of order
 		data = bytes.ReplaceAll(data, []byte{0, 0, 0, revision, '_'}, []byte{0, 0, 0, 1, '_'})

@@ -1,33 +1,25 @@
 package agent
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
+	"strings"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
+	"github.com/cozystack/etcd-operator/internal/snapshot/memberdata"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-const (
-	temporaryName = "drill" // of the temporary member and its directory; drill is the API's word for a verification
-	// etcd gets baseTimeout to start and again to respond, plus the time to read its database at slowestRead.
-	baseTimeout = 5 * time.Minute
-	slowestRead = 20_000_000 / 3 // bytes per second, if the database is larger than the memory
-	// stopTimeout is how long etcd may take to stop after SIGTERM.
-	stopTimeout = 5 * time.Second
-	pollEvery   = 100 * time.Millisecond
-)
+// temporaryName names the directory and the cluster of the temporary member. drill is the API's word for a verification.
+const temporaryName = "drill"
 
 // errVerification means that the snapshot is bad. Only a message of etcdutl or the data of the restored member can prove that. If etcd is
 // slow, gets killed or does not respond, a later attempt may succeed (errNoResponse).
@@ -56,145 +48,82 @@ func (a *Agent) verifyRestore(ctx context.Context, t task.Task, object store.Obj
 	return proof, a.restoreAndCompare(ctx, t, dir, file)
 }
 
+// restoreAndCompare lets the launcher restore file in dir, as for the first member of a new cluster, and compares the result.
+// It does not raise the revision, because that would compact the revision at which the data is compared.
 func (a *Agent) restoreAndCompare(ctx context.Context, t task.Task, dir, file string) error {
-	d, err := a.newTemporaryMember(dir)
+	info, err := os.Stat(file)
 	if err != nil {
-		return err
+		return scratchError(err)
 	}
-	if err := d.restoreStub(ctx, file); err != nil {
-		a.Log.Info("etcdutl restores the whole database, because its stub failed", "cause", err.Error())
-		if err := cmp.Or(scratchError(os.RemoveAll(d.data)), d.restore(ctx, file)); err != nil {
-			return err
+	dataDir := filepath.Join(dir, "data")
+	member, err := a.temporaryMember(dataDir)
+	if err != nil {
+		return withReason(task.BadTask, err)
+	}
+	from := launcher.Snapshot{File: file, Env: member.Env}
+	if info.Size() >= minStubBytes {
+		from.Agent = filepath.Join(dir, "agent")
+		if err := linkToSelf(from.Agent); err != nil {
+			return scratchError(err)
 		}
 	}
-	_ = os.Remove(file) // the restored data may be a copy, and space may be scarce
-	stop, err := d.start(ctx)
-	if err != nil {
-		return err
+	if err := restoreInto(ctx, dataDir, from, member.Command); err != nil {
+		return explainRefusal(err)
 	}
-	defer stop()
-	return a.compareData(ctx, t, d)
+	member.Timeout = verificationTimeout(info.Size())
+	member.WhileServing = func(ctx context.Context) error { return a.compareData(ctx, t, member.URL) }
+	return explainRefusal(member.Run(ctx))
 }
 
-// temporaryMember is a temporary cluster of one member that listens on loopback.
-type temporaryMember struct {
-	programs, data     string
-	clientURL, peerURL string
-	log                string
-	ended              chan struct{}
+// temporaryMember configures a cluster of one member that listens on loopback.
+func (a *Agent) temporaryMember(dataDir string) (launcher.StartupCheck, error) {
+	find := func(name string) string { return launcher.FindProgram(filepath.Join(a.Roots.Programs, name)) }
+	for _, name := range []string{"etcdutl", "etcd"} {
+		if _, err := exec.LookPath(find(name)); err != nil {
+			return launcher.StartupCheck{}, fmt.Errorf("find %s in the image: %w", name, err)
+		}
+	}
+	member, err := launcher.OnLoopback(find("etcd"), dataDir, "--initial-cluster-token="+temporaryName)
+	member.Env = []string{"GOTRACEBACK=none"} // nothing else: etcd would use the variables ETCD_… as settings, and log them
+	member.StopWithin = 0                     // the data is discarded
+	return member, err
 }
 
-func (d *temporaryMember) database() string { return filepath.Join(d.data, "member", "snap", "db") }
-
-// timeout returns how long etcd may take for a step that reads the whole database.
-func (d *temporaryMember) timeout() time.Duration {
-	file, err := os.Stat(d.database())
-	if err != nil {
-		return baseTimeout
-	}
-	return baseTimeout + time.Duration(file.Size()/slowestRead)*time.Second
-}
-
-func (a *Agent) newTemporaryMember(dir string) (*temporaryMember, error) {
-	urls, err := launcher.ReserveURLs(2)
-	if err != nil {
-		return nil, withReason(task.BadTask, err)
-	}
-	return &temporaryMember{
-		programs: a.Roots.Programs, data: filepath.Join(dir, "data"), clientURL: urls[0], peerURL: urls[1],
-		log: filepath.Join(dir, "log"), ended: make(chan struct{}),
-	}, nil
-}
-
-// command returns a command for one of etcd's programs, without the environment: etcd would use the variables ETCD_… as settings, and log
-// them.
-func (d *temporaryMember) command(name string, args ...string) *exec.Cmd {
-	cmd := exec.Command(launcher.FindProgram(filepath.Join(d.programs, name)), args...)
-	cmd.Env = []string{"GOTRACEBACK=none"}
-	return cmd
-}
-
-// restoreStub is like restore, but does not copy the database.
-func (d *temporaryMember) restoreStub(ctx context.Context, file string) error {
-	stub := file + launcher.StubSuffix
-	if err := writeStub(ctx, file, stub, d.command("etcdutl").Path); err != nil {
-		return err
-	}
-	if err := d.restore(ctx, stub); err != nil {
-		return err
-	}
+// linkToSelf creates a symbolic link to this program. The launcher deletes its agent after a restore.
+func linkToSelf(link string) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	// In another process, because a damaged tree makes bbolt panic in a goroutine of its own.
-	cmd := exec.CommandContext(ctx, self, "snapshot", "replace-stub", file, d.database())
-	cmd.Env = []string{"GOTRACEBACK=none"}
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("replace the stub: %w: %s", err, out)
-	}
-	return nil
+	return os.Symlink(self, link)
 }
 
-// restore runs etcdutl on a snapshot whose checksum the download has verified. It also disables authentication in the restored data,
-// because the agent does not authenticate.
-func (d *temporaryMember) restore(ctx context.Context, file string) error {
-	cmd := d.command("etcdutl", "snapshot", "restore", file, "--skip-hash-check", "--data-dir="+d.data, "--name="+temporaryName,
-		"--initial-cluster="+temporaryName+"="+d.peerURL, "--initial-cluster-token="+temporaryName, "--initial-advertise-peer-urls="+d.peerURL)
-	log, err := os.Create(d.log)
-	if err != nil {
-		return scratchError(err)
+// restoreInto creates a data directory, and uses its parent as the volume. It disables authentication, because the agent has no password.
+func restoreInto(ctx context.Context, dataDir string, from launcher.Snapshot, command []string) error {
+	root := filepath.Dir(dataDir)
+	l := launcher.Launcher{
+		Marker:   launcher.Marker{ClusterToken: temporaryName, Member: temporaryName, VolumeUID: temporaryName},
+		Volume:   launcher.Volume{DataDir: dataDir, Marker: filepath.Join(root, "member.json")},
+		Grant:    launcher.GrantEmpty,
+		StateDir: root,
 	}
-	defer log.Close()
-	cmd.Stdout = log
-	cmd.Stderr = log
-	if err := cmd.Start(); err != nil {
-		return withReason(task.BadTask, fmt.Errorf("start etcdutl: %w", err))
+	if err := l.Admit(); err != nil {
+		return err
 	}
-	defer context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() })()
-	if err := cmd.Wait(); err != nil {
-		return withReason(d.endReason(), fmt.Errorf("etcdutl cannot restore the snapshot: %w: %s", err, d.lastOutput()))
+	if err := l.Restore(ctx, from, command); err != nil {
+		return err
 	}
-	if err := database.DisableAuth(d.database()); err != nil {
-		return withReason(task.Interrupted, err)
-	}
-	return nil
+	return database.DisableAuth(memberdata.DatabasePath(dataDir))
 }
 
-// start starts etcd. The returned function stops it.
-func (d *temporaryMember) start(ctx context.Context) (stop func(), err error) {
-	log, err := os.Create(d.log)
-	if err != nil {
-		return nil, scratchError(err)
-	}
-	defer log.Close()
-	cmd := d.command("etcd", "--name="+temporaryName, "--data-dir="+d.data, "--log-level=warn", "--unsafe-no-fsync",
-		"--listen-client-urls="+d.clientURL, "--advertise-client-urls="+d.clientURL,
-		"--listen-peer-urls="+d.peerURL, "--initial-advertise-peer-urls="+d.peerURL,
-		"--initial-cluster="+temporaryName+"="+d.peerURL, "--initial-cluster-token="+temporaryName)
-	cmd.Stdout = log
-	cmd.Stderr = log
-	if err := cmd.Start(); err != nil {
-		return nil, withReason(task.BadTask, fmt.Errorf("start etcd: %w", err))
-	}
-	go func() {
-		_ = cmd.Wait() // the result does not matter
-		close(d.ended)
-	}()
-	unbind := context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() })
-	return func() {
-		unbind()
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		select {
-		case <-d.ended:
-		case <-time.After(stopTimeout):
-			_ = cmd.Process.Kill()
-			<-d.ended
-		}
-	}, nil
+// verificationTimeout returns the time for etcd to start and to respond. Both steps read the whole database.
+func verificationTimeout(databaseBytes int64) time.Duration {
+	const (
+		baseTimeout = 5 * time.Minute
+		slowestRead = 20_000_000 / 3 // bytes per second, if the database is larger than the memory
+	)
+	return 2 * (baseTimeout + time.Duration(databaseBytes/slowestRead)*time.Second)
 }
-
-const lastBytes = 400
 
 // failureSigns map texts of etcdutl and etcd to reasons. The checksum of the stored data was correct just before. So only errors about the
 // snapshot itself prove that it is damaged; all other errors may be problems of the node.
@@ -213,17 +142,21 @@ var failureSigns = []struct {
 	{"file size too small", task.SnapshotDamaged},
 }
 
-// lastOutput returns the end of the output of etcdutl or etcd.
-func (d *temporaryMember) lastOutput() string {
-	text, _ := os.ReadFile(d.log) // without the file the text is empty
-	return string(text[max(0, len(text)-lastBytes):])
+// explainRefusal replaces a Refusal of the launcher by its message and the reason of the task. Other errors count as Interrupted.
+func explainRefusal(err error) error {
+	refusal, ok := errors.AsType[*launcher.Refusal](err)
+	if !ok {
+		return withReason(task.Interrupted, err)
+	}
+	return withReason(reasonOfRefusal(refusal), errors.New(refusal.Message))
 }
 
-// endReason derives the reason of a failure from the output of etcdutl or etcd.
-func (d *temporaryMember) endReason() task.Reason {
-	text, _ := os.ReadFile(d.log) // without the file the text is empty
+func reasonOfRefusal(refusal *launcher.Refusal) task.Reason {
+	if refusal.Reason == launcher.StartupCheckTimedOut {
+		return task.Interrupted
+	}
 	for _, sign := range failureSigns {
-		if bytes.Contains(text, []byte(sign.text)) {
+		if strings.Contains(refusal.Message, sign.text) || strings.Contains(refusal.Output, sign.text) {
 			return sign.reason
 		}
 	}
@@ -231,17 +164,12 @@ func (d *temporaryMember) endReason() task.Reason {
 }
 
 // compareData compares the data of the restored member with the saved facts.
-func (a *Agent) compareData(ctx context.Context, t task.Task, d *temporaryMember) error {
-	member, err := a.Dial(etcd.Target{Endpoint: d.clientURL})
+func (a *Agent) compareData(ctx context.Context, t task.Task, url string) error {
+	member, err := a.Dial(etcd.Target{Endpoint: url})
 	if err != nil {
 		return withReason(task.BadTask, err)
 	}
 	defer member.Close()
-	if err := d.awaitReady(ctx, member); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, d.timeout())
-	defer cancel()
 	status, err := member.Status(ctx)
 	if err != nil {
 		return withReason(task.Interrupted, fmt.Errorf("%w: read status: %w", errNoResponse, err))
@@ -271,25 +199,4 @@ func (a *Agent) compareData(ctx context.Context, t task.Task, d *temporaryMember
 	}
 	a.Log.Info("the restored data matches the saved data", "revision", status.Revision, "hashKV", t.Expect.HashKV)
 	return nil
-}
-
-// awaitReady waits until the member serves.
-func (d *temporaryMember) awaitReady(ctx context.Context, member etcd.Saver) error {
-	ctx, cancel := context.WithTimeout(ctx, d.timeout())
-	defer cancel()
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
-	for {
-		err := member.Read(ctx)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-d.ended:
-			return withReason(d.endReason(), fmt.Errorf("%w: etcd has stopped: %s", errNoResponse, d.lastOutput()))
-		case <-ctx.Done():
-			return withReason(task.Interrupted, fmt.Errorf("%w: it did not become ready in time: %w", errNoResponse, err))
-		case <-tick.C:
-		}
-	}
 }

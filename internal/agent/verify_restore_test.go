@@ -9,9 +9,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/onsi/gomega"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
+	"github.com/cozystack/etcd-operator/internal/launcher"
+	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -78,7 +83,7 @@ func TestTheRestoredMemberIsCompared(t *testing.T) {
 		{"the restored data differs", genuine + `/etcdutl "$@" && shift 3 && for a; do case $a in --data-dir=*) dir=${a#*=};; esac; done &&
 			LC_ALL=C sed -i 's/00000007/00000008/' $dir/member/snap/db`, task.VerificationFailed, "HashKV"},
 		{"nothing is restored", "for a; do case $a in --data-dir=*) mkdir -p ${a#*=}/member/snap;; esac; done",
-			task.VerificationFailed, "revision is 1 "},
+			task.Interrupted, "etcdutl restored incomplete data"},
 	} {
 		t.Run(bad.name, func(t *testing.T) {
 			w.agent.Roots.Programs = t.TempDir()
@@ -97,6 +102,43 @@ func TestTheRestoredMemberIsCompared(t *testing.T) {
 	}
 }
 
+// A verification takes the same way as a restore: a stub for a large database, and the whole database otherwise or if the stub fails.
+// Authentication and an alarm in the snapshot do not keep the temporary member from serving.
+func TestAVerificationRestoresAsANewMemberDoes(t *testing.T) {
+	etcdtest.NeedReal(t)
+	for _, version := range etcdtest.Versions(t) {
+		g, w, m := gomega.NewWithT(t), newTestAgent(t), startEtcd(t, version)
+		genuine := filepath.Dir(etcdtest.Program(t, "etcd-v"+version+"/etcd"))
+		w.agent.Roots.Programs = t.TempDir()
+		etcdutl := filepath.Join(w.agent.Roots.Programs, "etcdutl")
+		g.Expect(os.Symlink(filepath.Join(genuine, "etcd"), filepath.Join(w.agent.Roots.Programs, "etcd"))).To(gomega.Succeed())
+		save := func(name string) task.Task {
+			what := exactTask(saveTask(m, v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "claim"}}), name)
+			what.Exact = true
+			return task.Task{Location: what.Location, Expect: *w.succeeds(t, task.Save, what), EtcdVersion: version}
+		}
+		restoredFiles := func(verify task.Task, before string) []string {
+			script := "#!/bin/sh\necho ${3##*/} >> $0.files\n" + before + "\nexec " + genuine + `/etcdutl "$@"`
+			g.Expect(errors.Join(os.WriteFile(etcdutl, []byte(script), 0o755), os.RemoveAll(etcdutl+".files"))).To(gomega.Succeed())
+			w.succeeds(t, task.Verify, verify)
+			w.wantEmptyScratch(t)
+			return strings.Fields(string(read(t, etcdutl+".files")))
+		}
+		m.put(t, 10, 1024)
+		g.Expect(restoredFiles(save("small.db"), "")).To(gomega.HaveExactElements("snapshot.db"), version)
+
+		m.put(t, minStubBytes>>20+1, 1<<20)
+		alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE, MemberID: 1}
+		orPanic(pb.NewMaintenanceClient(m.client.ActiveConnection()).Alarm(t.Context(), alarm))
+		m.enableAuth(t, "let-me-in")
+		w.env[task.EnvEtcdUser], w.env[task.EnvEtcdPassword] = "root", "let-me-in"
+		large := save("large.db")
+		g.Expect(restoredFiles(large, "")).To(gomega.HaveExactElements("snapshot.db.stub"), version)
+		const refuseStub = "case $3 in *.stub) echo invalid database; exit 1;; esac"
+		g.Expect(restoredFiles(large, refuseStub)).To(gomega.HaveExactElements("snapshot.db.stub", "snapshot.db"), version)
+	}
+}
+
 // restoredMember is a fake of the temporary member that a verification restores a snapshot into. One of its requests can time out.
 type restoredMember struct {
 	etcd.Saver
@@ -112,8 +154,7 @@ func (m restoredMember) answer(request string) error {
 	return nil
 }
 
-func (m restoredMember) Close() error               { return nil }
-func (m restoredMember) Read(context.Context) error { return m.answer("read") }
+func (m restoredMember) Close() error { return nil }
 
 func (m restoredMember) Status(context.Context) (etcd.Status, error) {
 	return etcd.Status{Revision: m.revision}, m.answer("status")
@@ -127,44 +168,30 @@ func (m restoredMember) HashKV(context.Context, int64) (etcd.HashKV, error) {
 	return etcd.HashKV{Hash: m.hash}, m.answer("hash")
 }
 
-// TestOnlyDifferingDataFailsAVerification: if the node is slow, or the member times out or is killed, that proves nothing about the stored
-// snapshot.
+// TestOnlyDifferingDataFailsAVerification: if the node is slow, or the member times out, that proves nothing about the snapshot.
 func TestOnlyDifferingDataFailsAVerification(t *testing.T) {
 	keys := int64(7)
 	expect := v1alpha2.SnapshotArtifact{Revision: 9, TotalKeys: &keys, HashKV: "0000000b"}
 	whole := restoredMember{revision: 9, keys: 7, hash: 11}
 	for name, tc := range map[string]struct {
 		change func(*restoredMember)
-		ended  bool        // the etcd process has exited
 		want   task.Reason // empty: the verification succeeds
 	}{
-		"the saved data": {func(*restoredMember) {}, false, ""},
+		"the saved data": {func(*restoredMember) {}, ""},
 		// Leases that expire after the restore delete keys, which raises the revision.
-		"expired leases":     {func(m *restoredMember) { m.revision = 10 }, false, ""},
-		"a lower revision":   {func(m *restoredMember) { m.revision = 8 }, false, task.VerificationFailed},
-		"a missing key":      {func(m *restoredMember) { m.keys = 6 }, false, task.VerificationFailed},
-		"another hash":       {func(m *restoredMember) { m.hash = 12 }, false, task.VerificationFailed},
-		"status times out":   {func(m *restoredMember) { m.silent = "status" }, false, task.Interrupted},
-		"counting times out": {func(m *restoredMember) { m.silent = "count" }, false, task.Interrupted},
-		"hashing times out":  {func(m *restoredMember) { m.silent = "hash" }, false, task.Interrupted},
-		"never serves":       {func(m *restoredMember) { m.silent = "read" }, false, task.Interrupted},
-		"killed":             {func(m *restoredMember) { m.silent = "read" }, true, task.Interrupted},
+		"expired leases":     {func(m *restoredMember) { m.revision = 10 }, ""},
+		"a lower revision":   {func(m *restoredMember) { m.revision = 8 }, task.VerificationFailed},
+		"a missing key":      {func(m *restoredMember) { m.keys = 6 }, task.VerificationFailed},
+		"another hash":       {func(m *restoredMember) { m.hash = 12 }, task.VerificationFailed},
+		"status times out":   {func(m *restoredMember) { m.silent = "status" }, task.Interrupted},
+		"counting times out": {func(m *restoredMember) { m.silent = "count" }, task.Interrupted},
+		"hashing times out":  {func(m *restoredMember) { m.silent = "hash" }, task.Interrupted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, w := whole, newTestAgent(t)
 			tc.change(&m)
 			w.agent.Dial = func(etcd.Target) (etcd.Saver, error) { return m, nil }
-			d := &temporaryMember{ended: make(chan struct{})}
-			limit := time.Hour
-			switch {
-			case tc.ended:
-				close(d.ended)
-			case m.silent == "read": // the agent repeats the read until the time is up
-				limit = 10 * time.Millisecond
-			}
-			ctx, end := context.WithTimeout(t.Context(), limit)
-			defer end()
-			err := w.agent.compareData(ctx, task.Task{Expect: expect}, d)
+			err := w.agent.compareData(t.Context(), task.Task{Expect: expect}, "")
 			if err == nil && tc.want == "" {
 				return
 			}
@@ -176,46 +203,66 @@ func TestOnlyDifferingDataFailsAVerification(t *testing.T) {
 }
 
 func TestEtcdGetsTimeToReadALargeDatabasePageByPage(t *testing.T) {
-	d := &temporaryMember{data: t.TempDir()}
-	err := errors.Join(os.MkdirAll(filepath.Dir(d.database()), 0o700), os.WriteFile(d.database(), nil, 0o600), os.Truncate(d.database(), 5e9))
-	if got := d.timeout(); err != nil || got < 15*time.Minute {
-		t.Errorf("got %s and %v, but two readings of 5 GB take up to 14 minutes", got, err)
+	if got := verificationTimeout(5e9); got < 30*time.Minute {
+		t.Errorf("got %s, but the start and the comparison of 5 GB take up to 14 minutes each", got)
 	}
 }
 
-func TestTheOutputOfEtcdutlDecidesWhyARestoreFailed(t *testing.T) {
+// workingEtcdutl is a script that creates a data directory with the database.
+const workingEtcdutl = `for a; do case $a in --data-dir=*) dir=${a#*=}/member;; esac; done
+/bin/mkdir -p $dir/wal $dir/snap && /bin/cp $3 $dir/snap/db && : > $dir/wal/0.wal`
+
+// Problems of the node must not mark a snapshot as damaged. Scripts replace etcdutl and etcd.
+func TestTheOutputOfEtcdutlAndEtcdDecidesWhyARestoreFailed(t *testing.T) {
+	const stackTrace = `i=0; while [ $((i+=1)) -lt 100 ]; do echo "go.etcd.io/etcd/server/storage/backend/backend.go:$i"; done`
 	for script, want := range map[string]task.Reason{
-		"echo 'snapshot file integrity check failed' >&2; exit 1": task.SnapshotDamaged,
+		"echo 'snapshot file integrity check failed' >&2; exit 1":               task.SnapshotDamaged,
+		"echo 'invalid database'; " + stackTrace + "; echo 'panic: no'; exit 2": task.SnapshotDamaged,
 		"kill -KILL $$": task.Interrupted,
-		"echo 'runtime: out of memory' >&2; exit 2":     task.Interrupted,
-		"echo 'write: no space left on device'; exit 1": task.ScratchFull,
+		"echo 'runtime: out of memory' >&2; exit 2":           task.Interrupted,
+		"echo 'invalid database: input/output error'; exit 1": task.Interrupted,
+		"echo 'too many open files'; exit 1":                  task.Interrupted,
+		"echo 'read-only file system'; exit 1":                task.Interrupted,
+		"echo 'write: no space left on device'; exit 1":       task.ScratchFull,
+		"echo 'write: disk quota exceeded'; exit 1":           task.ScratchFull,
 	} {
-		t.Run(script, func(t *testing.T) {
-			dir := t.TempDir()
-			if err := os.WriteFile(filepath.Join(dir, "etcdutl"), []byte("#!/bin/sh\n"+script+"\n"), 0o755); err != nil {
-				t.Fatal(err)
+		for _, scripts := range []map[string]string{{"etcdutl": script, "etcd": "exit 1"}, {"etcdutl": workingEtcdutl, "etcd": script}} {
+			if err := verifyWithScripts(t, scripts); err == nil || reasonOf(t.Context(), err) != want {
+				t.Errorf("%q: got reason %s: %v", scripts, reasonOf(t.Context(), err), err)
 			}
-			d := &temporaryMember{programs: dir, data: filepath.Join(dir, "data"), log: filepath.Join(dir, "log")}
-			err := d.restore(t.Context(), filepath.Join(dir, "snapshot.db"))
-			if got := reasonOf(t.Context(), err); err == nil || got != want {
-				t.Errorf("got reason %s: %v", got, err)
-			}
-		})
+		}
 	}
 }
 
-// Problems of the node must not mark a snapshot as damaged.
-func TestOnlyErrorsAboutTheSnapshotMarkItAsDamaged(t *testing.T) {
-	for text, damaged := range map[string]bool{
-		"no space left on device": false, "disk quota exceeded": false, "input/output error": false, "too many open files": false,
-		"read-only file system": false, "Killed": false, "invalid database": true,
-	} {
-		d := &temporaryMember{log: filepath.Join(t.TempDir(), "log")}
-		if err := os.WriteFile(d.log, []byte("Error: "+text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if reason := d.endReason(); reason.IsStoredDataBad() != damaged {
-			t.Errorf("%s: %s", text, reason)
-		}
+func TestAnEtcdThatDoesNotServeInTimeProvesNothing(t *testing.T) {
+	err := explainRefusal(&launcher.Refusal{Reason: launcher.StartupCheckTimedOut, Output: "version mismatch"})
+	if got := reasonOf(t.Context(), err); got != task.Interrupted {
+		t.Errorf("got reason %s", got)
 	}
+}
+
+func TestTheTemporaryEtcdGetsNoSecrets(t *testing.T) {
+	t.Setenv(task.EnvEtcdPassword, "let-me-in")
+	err := verifyWithScripts(t, map[string]string{"etcdutl": workingEtcdutl, "etcd": `echo "knows '$ETCD_PASSWORD'"; exit 1`})
+	gomega.NewWithT(t).Expect(err).To(gomega.MatchError("etcd does not start (exit status 1): knows ''"))
+}
+
+func TestAVerificationIsNotRepeatedInAnImageWithoutEtcdutl(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	err := verifyWithScripts(t, map[string]string{"etcd": "exit 1"})
+	if err == nil || reasonOf(t.Context(), err) != task.BadTask || !strings.Contains(err.Error(), "find etcdutl") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// verifyWithScripts verifies an empty database with scripts as the programs of the image.
+func verifyWithScripts(t *testing.T, scripts map[string]string) error {
+	g, w, dir := gomega.NewWithT(t), newTestAgent(t), t.TempDir()
+	w.agent.Roots.Programs = t.TempDir()
+	for name, script := range scripts {
+		g.Expect(os.WriteFile(filepath.Join(w.agent.Roots.Programs, name), []byte("#!/bin/sh\n"+script+"\n"), 0o755)).To(gomega.Succeed())
+	}
+	file := filepath.Join(dir, "snapshot.db")
+	g.Expect(database.WriteEmpty(file)).To(gomega.Succeed())
+	return w.agent.restoreAndCompare(t.Context(), task.Task{}, dir, file)
 }

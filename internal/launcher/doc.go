@@ -10,7 +10,7 @@
 //   - restart.go stops the container when the operator requests a restart.
 //   - restore.go starts the first member of a cluster from a snapshot, or from a copy of another member's data (member_copy.go).
 //   - hosts.go tells etcd the addresses of the other members while DNS does not have them yet.
-//   - startup_check.go starts etcd once without data, to see whether it accepts its configuration.
+//   - startup_check.go runs a temporary etcd, for example to see whether it accepts its configuration.
 //
 // The launcher is PID 1 of every member, and must start fast. So this package uses only the standard library.
 package launcher

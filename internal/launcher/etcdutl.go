@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 )
 
 // StubSuffix is appended to Snapshot.File to name its stub: the small part of the database that etcdutl changes.
@@ -71,14 +68,14 @@ func (v Volume) moveToNode(database, to string) error {
 func (e etcdutl) restoreStub(ctx context.Context, database string) error {
 	stub := e.from.File + StubSuffix
 	if !exists(stub) {
-		if _, err := runTool(ctx, e.from.Agent, "snapshot", "write-stub", database, stub, e.program); err != nil {
+		if _, err := e.run(ctx, e.from.Agent, "snapshot", "write-stub", database, stub, e.program); err != nil {
 			return err
 		}
 	}
 	if err := e.restore(ctx, stub); err != nil {
 		return err
 	}
-	_, err := runTool(ctx, e.from.Agent, "snapshot", "replace-stub", database, e.restoredDatabase())
+	_, err := e.run(ctx, e.from.Agent, "snapshot", "replace-stub", database, e.restoredDatabase())
 	return err
 }
 
@@ -91,26 +88,21 @@ func (e etcdutl) restore(ctx context.Context, database string) error {
 	}
 	args := slices.Concat([]string{"snapshot", "restore", database}, e.flags, bump, []string{"--data-dir=" + e.to.restorePath()})
 	defer FlushEarly(e.restoredDatabase())() // etcdutl copies and checks gigabytes before it flushes them
-	switch lastLine, err := runTool(ctx, e.program, args...); {
+	switch output, err := e.run(ctx, e.program, args...); {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
-		return refuseStart(RestoreFailed, "etcdutl cannot restore the snapshot (%v): %s", err, lastLine)
+		return output.refuse(RestoreFailed, "etcdutl cannot restore the snapshot (%v)", err)
 	}
 	return e.to.checkUnpacked()
 }
 
-// runTool runs a program that ends with the launcher, and passes its output on to the container log.
-func runTool(ctx context.Context, program string, args ...string) (lastLine string, _ error) {
+// run runs etcdutl or the agent.
+func (e etcdutl) run(ctx context.Context, program string, args ...string) (*errorFinder, error) {
 	runtime.LockOSThread() // Pdeathsig refers to the thread that starts the process
 	defer runtime.UnlockOSThread()
-	tool := exec.CommandContext(ctx, program, args...)
-	output := &outputTail{}
-	tool.Stdout = os.Stderr
-	tool.Stderr = io.MultiWriter(os.Stderr, output)
-	tool.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	err := tool.Run()
-	return output.lastLine(), err
+	tool, output := newProgram(ctx, e.from.Env, program, args...)
+	return output, tool.Run()
 }
 
 func exists(path string) bool {
@@ -133,21 +125,4 @@ func identityFlags(command []string) (args []string, _ error) {
 		args = append(args, given)
 	}
 	return args, nil
-}
-
-// outputTail keeps the end of a program's output.
-type outputTail struct{ text []byte }
-
-const maxTailLength = 1024
-
-func (t *outputTail) Write(p []byte) (int, error) {
-	t.text = append(t.text, p...)
-	t.text = t.text[max(0, len(t.text)-maxTailLength):]
-	return len(p), nil
-}
-
-// lastLine returns the last line of the output.
-func (t *outputTail) lastLine() string {
-	lines := strings.Split(strings.TrimSpace(string(t.text)), "\n")
-	return strings.TrimPrefix(lines[len(lines)-1], "Error: ")
 }

@@ -25,7 +25,7 @@ func (s Snapshot) CreateWithAuth(ctx context.Context, etcd, rootPassword string)
 		return fmt.Errorf("remove an unfinished attempt: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(scratch.DataDir) }()
-	run, err := onLoopback(etcd, scratch.DataDir)
+	run, err := OnLoopback(etcd, scratch.DataDir)
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ func (s Snapshot) replayWAL(ctx context.Context, etcd string) (string, error) {
 		return Volume{DataDir: s.File}.db(), nil
 	}
 	// No quota: the recovered cluster would inherit a NOSPACE alarm.
-	run, err := onLoopback(etcd, s.File, "--force-new-cluster", "--quota-backend-bytes=-1")
+	run, err := OnLoopback(etcd, s.File, "--force-new-cluster", "--quota-backend-bytes=-1")
 	if err != nil {
 		return "", err
 	}
@@ -46,22 +46,4 @@ func (s Snapshot) replayWAL(ctx context.Context, etcd string) (string, error) {
 	}
 	// A restore through a stub resets the applied index in this database, so a retry would apply the WAL twice.
 	return Volume{DataDir: s.File}.db(), os.WriteFile(replayed, nil, 0o600)
-}
-
-// onLoopback configures a standalone etcd that only prepares a data directory. Neither peers nor outside clients can reach it.
-func onLoopback(etcd, dataDir string, flags ...string) (StartupCheck, error) {
-	urls, err := ReserveURLs(2)
-	if err != nil {
-		return StartupCheck{}, err
-	}
-	client, peer := urls[0], urls[1]
-	return StartupCheck{
-		Command: append([]string{
-			etcd, "--data-dir=" + dataDir, "--unsafe-no-fsync", "--name=copy", "--log-level=warn",
-			"--heartbeat-interval=10", "--election-timeout=100", // short, because etcd waits for its own election
-			"--listen-client-urls=" + client, "--advertise-client-urls=" + client,
-			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=copy=" + peer,
-		}, flags...),
-		URL: client, Timeout: replayTimeout, StopWithin: commitTimeout,
-	}, nil
 }

@@ -52,6 +52,7 @@ type Refusal struct {
 	Message string `json:"message"`
 	Volume  string `json:"volume"`          // UID of the member's volume
 	Empty   bool   `json:"empty,omitempty"` // there is no data on the volume at all
+	Output  string `json:"-"`               // end of the output of etcd or etcdutl, if that program has failed
 }
 
 func (r *Refusal) Error() string { return fmt.Sprintf("%s: %s", r.Reason, r.Message) }

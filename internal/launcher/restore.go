@@ -22,6 +22,8 @@ type Snapshot struct {
 	MinRevision int64
 	// Agent is the program that restores File through a stub. If it does not exist, etcdutl restores the whole database.
 	Agent string
+	// Env is the environment of etcdutl and of the agent. With nil, they inherit it.
+	Env []string
 }
 
 // scratchDir returns a directory on the node's disk. With an agent, File may be on the volume.

@@ -1,7 +1,6 @@
 package launcher
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -10,19 +9,19 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"runtime"
 	"strings"
 	"syscall"
 	"time"
 )
 
-// StartupCheck starts etcd once, alone and on an empty directory, to see whether it accepts its configuration.
+// StartupCheck runs a temporary etcd: to see whether it accepts its configuration or its data, or to prepare data.
 type StartupCheck struct {
 	Command []string
+	Env     []string      // environment of etcd; nil inherits it
 	URL     string        // where etcd serves clients
 	Version string        // expected version of etcd; only major and minor count; empty accepts any
-	Timeout time.Duration // longest time until etcd must serve
+	Timeout time.Duration // longest time until etcd has served, and WhileServing has returned
 	// StopWithin is how long etcd may take to stop afterwards, so that its data is complete. With 0, etcd is killed.
 	StopWithin time.Duration
 	// WhileServing is called while etcd serves, unless it is nil. Run returns its error.
@@ -33,6 +32,24 @@ const startupCheckInterval = 30 * time.Millisecond
 
 var errNotServed = errors.New("etcd did not serve in time")
 
+// OnLoopback configures a standalone etcd on a data directory. Neither peers nor outside clients can reach it.
+func OnLoopback(etcd, dataDir string, flags ...string) (StartupCheck, error) {
+	urls, err := ReserveURLs(2)
+	if err != nil {
+		return StartupCheck{}, err
+	}
+	client, peer := urls[0], urls[1]
+	return StartupCheck{
+		Command: append([]string{
+			etcd, "--data-dir=" + dataDir, "--unsafe-no-fsync", "--name=copy", "--log-level=warn",
+			"--heartbeat-interval=10", "--election-timeout=100", // short, because etcd waits for its own election
+			"--listen-client-urls=" + client, "--advertise-client-urls=" + client,
+			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=copy=" + peer,
+		}, flags...),
+		URL: client, Timeout: replayTimeout, StopWithin: commitTimeout,
+	}, nil
+}
+
 // Run returns nil as soon as etcd serves, a *Refusal if it does not, and another error if ctx is canceled first.
 // etcd has exited when Run returns.
 func (r StartupCheck) Run(ctx context.Context) error {
@@ -40,12 +57,7 @@ func (r StartupCheck) Run(ctx context.Context) error {
 	defer runtime.UnlockOSThread()
 	running, cancel := context.WithTimeoutCause(ctx, r.Timeout, errNotServed)
 	defer cancel()
-	output := &errorFinder{}
-	etcd := exec.CommandContext(running, r.Command[0], r.Command[1:]...)
-	both := io.MultiWriter(os.Stderr, output) // with two writers, os/exec would write to output from two goroutines
-	etcd.Stdout = both
-	etcd.Stderr = both
-	etcd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	etcd, output := newProgram(running, r.Env, r.Command[0], r.Command[1:]...)
 	etcd.WaitDelay = time.Second
 	if r.StopWithin > 0 {
 		etcd.WaitDelay = r.StopWithin
@@ -82,15 +94,15 @@ func (r StartupCheck) Run(ctx context.Context) error {
 func (r StartupCheck) result(version string, exit *os.ProcessState, timedOut bool, output *errorFinder) error {
 	switch {
 	case version != "" && r.StopWithin > 0 && !stoppedCleanly(exit):
-		return refuseStart(StartupCheckFailed, "etcd may not have written all data before it exited (%s)%s", exit, output.quote())
+		return output.refuse(StartupCheckFailed, "etcd may not have written all data before it exited (%s)", exit)
 	case version != "" && r.Version != "" && !strings.HasPrefix(version+".", minorOf(r.Version)+"."):
 		return refuseStart(StartupCheckFailed, "the image for version %s contains etcd %s, which is another minor version", r.Version, version)
 	case version != "":
 		return nil
 	case timedOut:
-		return refuseStart(StartupCheckTimedOut, "etcd did not become ready within %s%s", r.Timeout, output.quote())
+		return output.refuse(StartupCheckTimedOut, "etcd did not become ready within %s", r.Timeout)
 	}
-	return refuseStart(StartupCheckFailed, "etcd does not start (%s)%s", exit, output.quote())
+	return output.refuse(StartupCheckFailed, "etcd does not start (%s)", exit)
 }
 
 // stoppedCleanly reports whether etcd has shut down cleanly. After SIGTERM, etcd stores all data and then sends itself the same signal, or
@@ -150,65 +162,4 @@ func minorOf(version string) string {
 	major, rest, _ := strings.Cut(version, ".")
 	minor, _, _ := strings.Cut(rest, ".")
 	return major + "." + minor
-}
-
-// errorFinder finds the line of etcd's output that explains best why etcd exited.
-type errorFinder struct {
-	line      []byte // the current line, as long as it is incomplete
-	lastError string // the last line with an error
-	lastLine  string // the last line
-}
-
-const (
-	maxLineLength  = 1 << 16
-	maxQuoteLength = 300
-)
-
-func (w *errorFinder) Write(p []byte) (int, error) {
-	for _, part := range bytes.SplitAfter(p, []byte("\n")) {
-		w.line = append(w.line, part[:min(len(part), maxLineLength-len(w.line))]...)
-		if bytes.HasSuffix(part, []byte("\n")) {
-			w.considerLine(strings.TrimSpace(string(w.line)))
-			w.line = w.line[:0]
-		}
-	}
-	return len(p), nil
-}
-
-// considerLine stores a line as the last one, and also as the last error if it looks like one. The last line alone is not enough: after
-// an error about a flag, etcd prints its usage.
-func (w *errorFinder) considerLine(line string) {
-	var entry struct{ Level, Msg, Error string }
-	switch {
-	case line == "":
-		return
-	case strings.HasPrefix(line, "flag provided but not defined"), strings.HasPrefix(line, "invalid value "),
-		strings.HasPrefix(line, "invalid boolean value "), strings.HasPrefix(line, "panic: "):
-		w.lastError = line
-	case json.Unmarshal([]byte(line), &entry) == nil:
-		line = entry.Msg
-		if entry.Error != "" {
-			line += ": " + entry.Error
-		}
-		if entry.Error != "" || entry.Level == "error" || entry.Level == "panic" || entry.Level == "fatal" {
-			w.lastError = line
-		}
-	}
-	w.lastLine = line
-}
-
-// quote returns etcd's last error, or else its last line, in a form that can be appended to a message.
-func (w *errorFinder) quote() string {
-	w.considerLine(strings.TrimSpace(string(w.line)))
-	text := w.lastError
-	if text == "" {
-		text = w.lastLine
-	}
-	switch {
-	case text == "":
-		return ", and its output is empty"
-	case len(text) > maxQuoteLength:
-		text = strings.ToValidUTF8(text[:maxQuoteLength], "") + " ..."
-	}
-	return ": " + text
 }
