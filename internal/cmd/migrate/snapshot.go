@@ -2,13 +2,11 @@ package migrate
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/cmd/upload"
+	"github.com/cozystack/etcd-operator/internal/cmd/outfile"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
@@ -19,20 +17,21 @@ func saveSnapshot(ctx context.Context, dialer etcd.Dialer, target etcd.Target, f
 		return fmt.Errorf("connect to %s: %w", target, err)
 	}
 	defer func() { _ = member.Close() }()
-	saver, ok := etcd.SaverOf(member)
-	if !ok {
-		return errors.New("the etcd client of this program cannot take snapshots")
-	}
 	reading, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	if err := saver.Read(reading); err != nil { // the snapshot of a lagging follower would miss acknowledged writes
+	if err := member.Read(reading); err != nil { // the snapshot of a lagging follower would miss acknowledged writes
 		return fmt.Errorf("wait until %s has caught up with the leader: %w", target, err)
 	}
-	snapshot, err := saver.Snapshot(ctx)
+	to, err := outfile.Create(file, true)
+	if err != nil {
+		return fmt.Errorf("save a snapshot: %w", err)
+	}
+	defer to.Close()
+	stream, size, err := outfile.RequestSnapshot(ctx, member)
 	if err != nil {
 		return fmt.Errorf("request a snapshot from %s: %w", target, err)
 	}
-	if err := upload.WriteFile(file, io.Reader(snapshot), snapshot.Bytes); err != nil {
+	if _, err := to.SaveSnapshot(ctx, stream, size); err != nil {
 		return fmt.Errorf("save a snapshot: %w", err)
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/cmd/outfile"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
@@ -108,7 +109,7 @@ func SaveToFile(ctx context.Context, s *cli.Session, o *remote.Observation, from
 	ctx, abort := context.WithCancelCause(ctx) // closes the stream
 	defer abort(nil)
 	to, err := s.CreateFile(ctx, file, force)
-	if errors.Is(err, cli.ErrFileExists) {
+	if errors.Is(err, outfile.ErrExists) {
 		return fmt.Errorf("%w, or add --force", err)
 	}
 	if err != nil {
@@ -136,29 +137,26 @@ func SaveToFile(ctx context.Context, s *cli.Session, o *remote.Observation, from
 // redrawInterval is the shortest time between two updates of the progress bar.
 const redrawInterval = 100 * time.Millisecond
 
-// writeFile copies a stream, and commits the file if the checksum matches.
+// writeFile saves a stream, and shows the progress.
 func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reader, size int64, file string, to *cli.OutputFile) error {
 	line, begun := ui.NewProgress(s.ErrOut), s.Clock.Now()
-	writer := &progressWriter{to: to}
+	reader := &progressReader{from: data}
 	drawn := time.Time{}
-	writer.report = func(done int64) {
+	reader.report = func(done int64) {
 		if now := s.Clock.Now(); now.Sub(drawn) >= redrawInterval {
 			drawn = now
 			line.Update("streaming from "+member, ui.Bar(done, size, now.Sub(begun)))
 		}
 	}
-	sum, err := checksum.Copy(writer, data, size)
+	sum, err := to.SaveSnapshot(ctx, reader, size)
 	line.End()
 	switch {
-	case ctx.Err() != nil:
+	case err != nil && ctx.Err() != nil:
 		return context.Cause(ctx)
 	case errors.Is(err, checksum.ErrMismatch):
 		return fmt.Errorf("stream from %s: the data does not match its checksum, so the snapshot was not saved", member)
 	case err != nil:
 		return fmt.Errorf("stream from %s: %w", member, err)
-	}
-	if err := to.Commit(); err != nil {
-		return err
 	}
 	took := s.Clock.Since(begun)
 	_, err = fmt.Fprintf(to.Messages, "%s: %s from %s in %s (%s), checksum verified\nsha256:%s\n", file, bytesize.Format(size), member,
@@ -166,17 +164,17 @@ func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reade
 	return err
 }
 
-// progressWriter reports the number of bytes written so far.
-type progressWriter struct {
-	to     io.Writer
+// progressReader reports the number of bytes read so far.
+type progressReader struct {
+	from   io.Reader
 	done   int64
 	report func(done int64)
 }
 
-// Write implements io.Writer.
-func (w *progressWriter) Write(p []byte) (int, error) {
-	n, err := w.to.Write(p)
-	w.done += int64(n)
-	w.report(w.done)
+// Read implements io.Reader.
+func (r *progressReader) Read(p []byte) (int, error) {
+	n, err := r.from.Read(p)
+	r.done += int64(n)
+	r.report(r.done)
 	return n, err
 }

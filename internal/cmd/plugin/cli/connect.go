@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 
@@ -79,15 +78,3 @@ func (s *Session) readPodLog(ctx context.Context, pod *corev1.Pod, options *core
 
 // Streamer opens a snapshot stream from a member. The size includes the trailing checksum.
 type Streamer func(ctx context.Context, from etcd.Client) (stream io.Reader, size int64, err error)
-
-func streamSnapshot(ctx context.Context, from etcd.Client) (io.Reader, int64, error) {
-	saver, able := etcd.SaverOf(from)
-	if !able {
-		return nil, 0, errors.New("this connection to etcd does not support snapshots")
-	}
-	snapshot, err := saver.Snapshot(ctx)
-	if err != nil {
-		return nil, 0, err
-	}
-	return snapshot, snapshot.Bytes, nil
-}

@@ -8,22 +8,16 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/cozystack/etcd-operator/internal/cmd/outfile"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 )
 
-// ErrFileExists follows the name of a file that a command does not overwrite.
-var ErrFileExists = errors.New("already exists: use another name")
-
 // OutputFile receives the binary data of a command. A regular file appears only when it is complete. A stream gets the data at once.
 type OutputFile struct {
-	io.Writer
+	outfile.File
 	// Messages is stdout for a regular file, and stderr for a stream.
 	Messages io.Writer
-	// Commit ends the data.
-	Commit func() error
-	// Close discards a regular file that was not committed.
-	Close func()
 }
 
 // CreateFile opens a regular file, a pipe, a character device, or stdout for the name "-". It follows symbolic links.
@@ -44,7 +38,7 @@ func (s *Session) CreateFile(ctx context.Context, name string, overwrite bool) (
 	case !info.Mode().IsRegular():
 		return nil, fmt.Errorf(`%s is neither a file nor a pipe: name one, or "-" for stdout`, name)
 	case !overwrite:
-		return nil, fmt.Errorf("%s %w", name, ErrFileExists)
+		return nil, fmt.Errorf("%s %w", name, outfile.ErrExists)
 	}
 	target, err := filepath.EvalSymlinks(name)
 	if err != nil {
@@ -92,22 +86,9 @@ func (s *Session) stream(to io.Writer, end func() error) (*OutputFile, error) {
 }
 
 func (s *Session) createRegular(name string, overwrite bool) (*OutputFile, error) {
-	partial, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*.tmp") // readable by its owner only
+	file, err := outfile.Create(name, overwrite)
 	if err != nil {
-		return nil, fmt.Errorf("create the file: %w", err)
+		return nil, err
 	}
-	commit := func() error {
-		if err := errors.Join(partial.Sync(), partial.Close()); err != nil {
-			return fmt.Errorf("write the file: %w", err)
-		}
-		if info, err := os.Lstat(name); err == nil && (!overwrite || !info.Mode().IsRegular()) {
-			return fmt.Errorf("%s %w", name, ErrFileExists)
-		}
-		return os.Rename(partial.Name(), name)
-	}
-	discard := func() {
-		_ = partial.Close()
-		_ = os.Remove(partial.Name()) // does nothing after the file was renamed
-	}
-	return &OutputFile{Writer: partial, Messages: s.Out, Commit: commit, Close: discard}, nil
+	return &OutputFile{File: file, Messages: s.Out}, nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
+	"github.com/cozystack/etcd-operator/internal/cmd/outfile"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
@@ -57,7 +58,10 @@ type Session struct {
 func NewSession(env Environment) *Session {
 	env.Out = printable.Writer{To: env.Out}
 	env.ErrOut = printable.Writer{To: env.ErrOut}
-	s := &Session{Environment: env, flags: genericclioptions.NewConfigFlags(true), Stream: streamSnapshot, OpenFolder: store.OpenFolder}
+	s := &Session{
+		Environment: env, flags: genericclioptions.NewConfigFlags(true),
+		Stream: outfile.RequestSnapshot, OpenFolder: store.OpenFolder,
+	}
 	s.Connect = s.connectLive
 	s.ReadLog = s.readPodLog
 	s.Attach = s.attachLive
