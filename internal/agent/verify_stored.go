@@ -197,7 +197,7 @@ func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys, li
 		return err
 	}
 	if !unpack.IsPacked(stored) {
-		err = copyChecked(unpack.Limit(stored, limit))
+		err = unpack.Snapshot(stored, limit, copyChecked)
 		return got, err
 	}
 	packed := newHashReader(stored)

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -25,26 +26,6 @@ const (
 	// maxOtherBytes limits the files beside the snapshot in a tar archive.
 	maxOtherBytes = 16 << 30
 )
-
-// Limit returns a reader that fails with ErrTooLarge if from has more than limit bytes.
-func Limit(from io.Reader, limit int64) io.Reader { return &limitedReader{from: from, left: limit} }
-
-type limitedReader struct {
-	from io.Reader
-	left int64 // negative after the limit was passed
-}
-
-func (l *limitedReader) Read(p []byte) (int, error) {
-	if l.left < 0 {
-		return 0, ErrTooLarge
-	}
-	n, err := l.from.Read(p[:min(int64(len(p)), l.left+1)])
-	l.left -= int64(n)
-	if l.left < 0 {
-		return n - 1, ErrTooLarge
-	}
-	return n, err
-}
 
 // maxWindow limits the memory for zstd. It is enough for the usual levels of other programs.
 const maxWindow = 32 << 20
@@ -89,9 +70,10 @@ func CheckDatabase(from *bufio.Reader) error {
 	return nil
 }
 
-// Snapshot unpacks a snapshot, and passes use a reader for it, which fails after limit bytes. The end of packed may stay unread.
+// Snapshot unpacks a snapshot if it is packed, and passes use a reader for it. That fails after limit bytes, and Snapshot then returns
+// ErrTooLarge. The end of packed may stay unread.
 func Snapshot(packed io.Reader, limit int64, use func(snapshot io.Reader) error) error {
-	useLimited := func(snapshot io.Reader) error { return use(Limit(snapshot, limit)) }
+	useLimited := func(snapshot io.Reader) error { return use(limited(snapshot, limit)) }
 	plain, err := decompress(bufio.NewReader(packed))
 	if err != nil {
 		return fmt.Errorf("decompress: %w", err)
@@ -99,9 +81,18 @@ func Snapshot(packed io.Reader, limit int64, use func(snapshot io.Reader) error)
 	defer plain.Close()
 	content := bufio.NewReader(plain)
 	if formatOf(content) == "tar" {
-		return useOnlyDatabase(tar.NewReader(Limit(content, limit+maxOtherBytes)), useLimited)
+		err = useOnlyDatabase(tar.NewReader(limited(content, limit+maxOtherBytes)), useLimited)
+	} else {
+		err = useLimited(content)
 	}
-	return useLimited(content)
+	if errors.As(err, new(*http.MaxBytesError)) {
+		return ErrTooLarge
+	}
+	return err
+}
+
+func limited(from io.Reader, limit int64) io.Reader {
+	return http.MaxBytesReader(nil, io.NopCloser(from), limit)
 }
 
 func decompress(from *bufio.Reader) (io.ReadCloser, error) {
