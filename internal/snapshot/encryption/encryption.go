@@ -3,9 +3,11 @@ package encryption
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -39,48 +41,28 @@ type PublicKey string
 
 // ParseKeys reads the output of age-keygen, or several such outputs in a row. It also accepts them as editors on Windows save them.
 func ParseKeys(file []byte) (Keys, error) {
-	var keys Keys
-	for i, line := range strings.Split(string(textfile.Decode(file)), "\n") {
-		line = strings.Trim(line, " \t\ufeff")
-		if line == "" || strings.HasPrefix(line, "#") {
-			continue
-		}
-		private, public, err := parseKey(line)
-		if err != nil {
-			return Keys{}, fmt.Errorf("%w: line %d %s", ErrBadKey, i+1, describeBadKey(line))
-		}
-		keys.private = append(keys.private, private)
-		keys.public = append(keys.public, public)
+	text := padding.ReplaceAll(textfile.Decode(file), nil)
+	private, err := age.ParseIdentities(bytes.NewReader(text))
+	if err != nil { // its message may quote a part of a key
+		return Keys{}, fmt.Errorf("%w: use the output of age-keygen: it needs a private key, and each line must be a comment "+
+			"or a complete private key (AGE-SECRET-KEY-…), not a public key (age1…)", ErrBadKey)
 	}
-	if len(keys.private) == 0 {
-		return Keys{}, fmt.Errorf("%w: no line begins with %s; age-keygen makes a key", ErrBadKey, privatePrefix)
+	keys := Keys{private: private}
+	for _, key := range private {
+		switch key := key.(type) {
+		case *age.HybridIdentity: // post-quantum, which age-keygen makes from version 1.4 on
+			keys.public = append(keys.public, PublicKey(key.Recipient().String()))
+		case *age.X25519Identity:
+			keys.public = append(keys.public, PublicKey(key.Recipient().String()))
+		default:
+			return Keys{}, fmt.Errorf("%w: the type %T is not supported", ErrBadKey, key)
+		}
 	}
 	return keys, nil
 }
 
-const privatePrefix = "AGE-SECRET-KEY-"
-
-// parseKey reads a post-quantum key, which age-keygen makes from version 1.4 on, or a classic one.
-func parseKey(line string) (age.Identity, PublicKey, error) {
-	if key, err := age.ParseHybridIdentity(line); err == nil {
-		return key, PublicKey(key.Recipient().String()), nil
-	}
-	key, err := age.ParseX25519Identity(line)
-	if err != nil {
-		return nil, "", err
-	}
-	return key, PublicKey(key.Recipient().String()), nil
-}
-
-func describeBadKey(line string) string {
-	switch {
-	case strings.HasPrefix(line, privatePrefix):
-		return "is incomplete or mistyped"
-	case strings.HasPrefix(line, "age1"):
-		return "is a public key, but the private one is needed to read each snapshot back"
-	}
-	return "does not begin with " + privatePrefix + "; use the output of age-keygen"
-}
+// padding matches the invisible characters around a line. age refuses them, but stored keys may have them.
+var padding = regexp.MustCompile("(?m)^[ \t\ufeff]+|[ \t\ufeff]+$")
 
 // Current returns the key for new data.
 func (k Keys) Current() PublicKey {

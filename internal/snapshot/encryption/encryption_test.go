@@ -1,6 +1,7 @@
 package encryption_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -12,27 +13,32 @@ import (
 
 func TestKeysAreReadAsPeopleSaveThem(t *testing.T) {
 	key, _ := age.GenerateHybridIdentity()
-	older, _ := age.GenerateHybridIdentity()
+	older, _ := age.GenerateX25519Identity()
 	file := "# created: today\n" + key.String() + "\n\n" + older.String() + "\n"
 	windows := strings.ReplaceAll(file, "\n", " \r\n")
 	oldMac := strings.ReplaceAll(file, "\n", "\r")
 	powerShell, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(windows)
-	for i, text := range []string{file, key.String(), windows, "\ufeff" + file + "\ufeff" + file, powerShell, oldMac} {
-		if keys, err := encryption.ParseKeys([]byte(text)); err != nil || string(keys.Current()) != key.Recipient().String() {
-			t.Errorf("file %d: got the key %q, %v", i, keys.Current(), err)
+	indented := "\t" + strings.ReplaceAll(file, "\n", "\ufeff\t\n  ")
+	public := []encryption.PublicKey{encryption.PublicKey(key.Recipient().String()), encryption.PublicKey(older.Recipient().String())}
+	for i, text := range []string{file, strings.TrimSpace(file), windows, "\ufeff" + file + "\ufeff" + file, powerShell, oldMac, indented} {
+		if keys, err := encryption.ParseKeys([]byte(text)); err != nil || keys.Current() != public[0] || !keys.Has(public[1].Name()) {
+			t.Errorf("file %d: got the keys %q, %v", i, keys.Names(), err)
 		}
 	}
 }
 
+// The message is the same for every file, so it cannot have a part of one.
 func TestBadKeysAreExplainedButNotShown(t *testing.T) {
 	key, _ := age.GenerateHybridIdentity()
-	for text, want := range map[string]string{
-		"# only a comment": "age-keygen makes a key", key.Recipient().String(): "is a public key",
-		key.String()[:60]: "incomplete", key.String() + "\nmy-password": "line 2 does not begin",
+	_, want := encryption.ParseKeys(nil)
+	if !errors.Is(want, encryption.ErrBadKey) || !strings.Contains(want.Error(), "age-keygen") {
+		t.Fatalf("got %v for an empty file", want)
+	}
+	for i, text := range []string{
+		"# only a comment", key.Recipient().String(), key.String()[:60], key.String() + key.String(), key.String() + "\nmy-password",
 	} {
-		_, err := encryption.ParseKeys([]byte(text))
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), text[len(text)-8:]) {
-			t.Errorf("got %v, want %q", err, want)
+		if _, err := encryption.ParseKeys([]byte(text)); err == nil || err.Error() != want.Error() {
+			t.Errorf("file %d: got %v", i, err)
 		}
 	}
 }
