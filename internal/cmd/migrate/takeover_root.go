@@ -117,7 +117,7 @@ func (m *migration) rootPassword(ctx context.Context) (etcd.Secret, error) {
 	}
 	password := etcd.NewSecret(string(secret.Data[corev1.BasicAuthPasswordKey]))
 	if err := etcd.CheckPassword(password); err != nil { // etcd would refuse it only after root was deleted
-		return etcd.Secret{}, fmt.Errorf("password in Secret %s: %w%s", key.Name, err, textfile.Hint("it", password.Reveal()))
+		return etcd.Secret{}, fmt.Errorf("password in Secret %s: %w", key.Name, err)
 	}
 	return password, nil
 }

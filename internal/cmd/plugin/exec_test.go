@@ -214,7 +214,7 @@ func TestShellReadsFilesAsEditorsSaveThem(t *testing.T) {
 	windows := strings.ReplaceAll(file, "\n", "\r\n")
 	powerShell, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(windows)
 	for _, text := range []string{
-		file, windows, powerShell, strings.ReplaceAll(file, "\n", "\r"), "put a 1\rget a\n", "\ufeffput a 1\n\ufeffget a",
+		file, windows, powerShell, strings.ReplaceAll(file, "\n", "\r\r\n"), "\ufeffput a 1\n\ufeffget a",
 	} {
 		out, calls := runShell(t, text)
 		if !slices.Equal(calls, []string{"etcdctl put a 1 < nothing", "etcdctl get a < nothing"}) || strings.Contains(out, "error") {
@@ -223,6 +223,14 @@ func TestShellReadsFilesAsEditorsSaveThem(t *testing.T) {
 	}
 	out, _ := runShell(t, powerShell[2:])
 	contains(t, out, "UTF-16 without a byte order mark")
+}
+
+func TestShellRefusesLinesThatEndWithACarriageReturnAlone(t *testing.T) {
+	for _, text := range []string{"del a\rexit\r", "# note\rput a 1\r", "put a 1 # note\rget a\n", "put a 'b\rc'\rget a"} {
+		if out, calls := runShell(t, text); len(calls) > 0 || !strings.Contains(out, "carriage return") {
+			t.Errorf("%q: the calls are %q: %s", text, calls, out)
+		}
+	}
 }
 
 func TestShellRefusesACommentInPlaceOfAValue(t *testing.T) {

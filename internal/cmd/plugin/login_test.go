@@ -109,6 +109,11 @@ func TestRejectedCredentialsSecretHasItsInvisibleCharactersNamed(t *testing.T) {
 	st := testEnv{state: s, objects: objects, dialer: loginDialer{stateDialer{State: s}, "swordfish"}}
 	contains(t, st.transcript(t, "members demo --credentials-secret jane"),
 		"the username ends with a line break", "the password begins with a byte order mark")
+
+	st.objects = append(st.objects, &corev1.Secret{Namespace: "default", Name: "app", Data: map[string][]byte{
+		"username": []byte("app\r\n"), "key-in-the-spec": []byte("swordfish"),
+	}})
+	contains(t, st.transcript(t, "members demo --credentials-secret app"), "needs the keys", "the username ends with a line break")
 }
 
 // dialed is a dialer that passes each target to the function, and returns a member that does not answer.

@@ -40,7 +40,7 @@ func (obs *Observer) ReadUser(ctx context.Context, c *v1alpha2.EtcdCluster) (nam
 	password = string(secret.Data[resource.PasswordKey(key)])
 	if name == "" || password == "" {
 		return "", "", fmt.Errorf("the Secret %s in --credentials-secret needs the keys username and %s; username may be left out "+
-			"only if spec.auth refers to the Secret", obs.Credentials, resource.PasswordKey(key))
+			"only if spec.auth refers to the Secret%s", obs.Credentials, resource.PasswordKey(key), textfile.Hint("the username", name))
 	}
 	return name, password, nil
 }
@@ -51,7 +51,7 @@ func declaredUser(auth *v1alpha2.AuthSpec, secret, username string) (name, key s
 	if auth == nil {
 		return username, ""
 	}
-	matchesUsername := func(user string) bool { return username == "" || username == user || textfile.Value(username) == user }
+	matchesUsername := func(user string) bool { return username == "" || username == user }
 	for _, user := range auth.Users {
 		if user.PasswordSecretRef.Name == secret && matchesUsername(user.Name) {
 			return user.Name, user.PasswordKey

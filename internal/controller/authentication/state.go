@@ -148,7 +148,7 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, key, 
 		problem = "has a value other than " + username + " for the key " + corev1.BasicAuthUsernameKey +
 			textfile.Hint("that value", string(secret.Data[corev1.BasicAuthUsernameKey]))
 	case !utf8.Valid(secret.Data[key]):
-		problem = "has an invalid password: it must be valid UTF-8" + textfile.Hint("it", string(secret.Data[key]))
+		problem = "has an invalid password: it must be valid UTF-8"
 	default:
 		password := etcd.NewSecret(string(secret.Data[key]))
 		s.remarkOnPassword(name, key, password)

@@ -153,16 +153,10 @@ func lineReader(s *cli.Session, prompt string) func() (string, error) {
 func fileReader(from io.Reader) func() (string, error) {
 	lines := bufio.NewScanner(textfile.NewReader(from))
 	lines.Buffer(nil, maxCommand)
-	var pending []string
 	return func() (string, error) {
-		if len(pending) == 0 {
-			if !lines.Scan() {
-				return "", cmp.Or(lines.Err(), io.EOF)
-			}
-			pending = splitAtCarriageReturns(lines.Text())
+		if !lines.Scan() {
+			return "", cmp.Or(lines.Err(), io.EOF)
 		}
-		line := pending[0]
-		pending = pending[1:]
-		return line, nil
+		return lines.Text(), nil
 	}
 }

@@ -9,24 +9,25 @@ import (
 	"github.com/mattn/go-shellwords"
 )
 
-// splitAtCarriageReturns returns the lines in a text without \n. Carriage returns separate them, unless all are quoted.
-func splitAtCarriageReturns(text string) []string {
-	words, _ := splitLine(text) // an invalid line has no words
-	if strings.Count(strings.Join(words, ""), "\r") == strings.Count(text, "\r") {
-		return []string{text}
-	}
-	return strings.Split(text, "\r")
-}
-
 // trailingComment matches the start of a comment after a command: a # between spaces, and then a word that is no flag.
 var trailingComment = regexp.MustCompile(`^\s#\s+[^-\s]`)
 
-// splitLine returns the words of a line, without its comment. Unlike in a shell, "put colour #fff" and "put # 1" have no comment.
+// splitLine returns the words of a line, without its comment.
 func splitLine(line string) ([]string, error) {
 	line = strings.TrimPrefix(line, "\ufeff") // concatenated files have several byte order marks
 	if strings.ContainsRune(line, 0) {
 		return nil, errors.New("the command has NUL bytes, as in UTF-16 without a byte order mark: save the file as UTF-8")
 	}
+	words, err := splitBeforeComment(line)
+	// Outside quotes, a carriage return would count as a space, and "del a\rexit" would delete a range.
+	if strings.Count(strings.Trim(line, "\r"), "\r") > strings.Count(strings.Join(words, ""), "\r") {
+		return nil, errors.Join(err, errors.New("the line has a carriage return outside quotes: end lines with LF or CRLF"))
+	}
+	return words, err
+}
+
+// splitBeforeComment returns the words before a comment. Unlike in a shell, "put colour #fff" and "put # 1" have no comment.
+func splitBeforeComment(line string) ([]string, error) {
 	if strings.HasPrefix(strings.TrimSpace(line), "#") {
 		return nil, nil
 	}
