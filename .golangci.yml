@@ -205,6 +205,7 @@ linters:
           files: ["**/internal/launcher/*.go", "**/internal/permission/*.go", "**/internal/etcdflags/*.go", "**/cmd/etcd-launcher/*.go", "!$test"]
           allow:
             - $gostd
+            - go.etcd.io/bbolt
             - github.com/cozystack/etcd-operator/internal/etcdflags
             - github.com/cozystack/etcd-operator/internal/launcher
             - github.com/cozystack/etcd-operator/internal/permission

@@ -23,21 +23,23 @@ const module = "github.com/cozystack/etcd-operator/"
 func TestDependencyRule(t *testing.T) {
 	kubernetes := []string{"k8s.io/api", "k8s.io/apimachinery", "k8s.io/client-go", "sigs.k8s.io"}
 	etcd := []string{"go.etcd.io/"}
+	bbolt := []string{"go.etcd.io/bbolt", "golang.org/x/sys"}
 	rules := []struct {
-		claim   string
-		from    string   // the packages of this module that the rule applies to, by prefix
-		never   []string // forbidden dependencies, by prefix
-		onlyStd bool     // allows only the standard library and the packages below the fields "from" and "also"
-		also    []string // allowed in any case
+		claim     string
+		from      string   // the packages of this module that the rule applies to, by prefix
+		never     []string // forbidden dependencies, by prefix
+		onlyStd   bool     // allows only the standard library and the packages below the fields "from" and "also"
+		also      []string // allowed in any case
+		libraries []string // packages of other modules that are allowed in any case, by prefix
 	}{
 		{claim: "quorum uses only the standard library", from: "internal/quorum", onlyStd: true, never: []string{"context", "net"}},
 		{claim: "plan uses only quorum, paging, etcdversion, reasons and the standard library", from: "internal/plan", onlyStd: true,
 			also: []string{"internal/quorum", "internal/paging", "internal/etcdversion", "internal/reasons"}, never: []string{"context", "net"}},
 		{claim: "pki works without Kubernetes and etcd", from: "internal/pki", also: []string{"internal/textfile"},
 			never: slices.Concat(kubernetes, etcd, []string{module})},
-		{claim: "the launcher uses only the standard library", from: "internal/launcher", onlyStd: true,
+		{claim: "the launcher uses only bbolt and the standard library", from: "internal/launcher", onlyStd: true, libraries: bbolt,
 			also: []string{"internal/permission", "internal/etcdflags"}},
-		{claim: "etcd-launcher uses only the launcher", from: "cmd/etcd-launcher", onlyStd: true,
+		{claim: "etcd-launcher uses only the launcher", from: "cmd/etcd-launcher", onlyStd: true, libraries: bbolt,
 			also: []string{"internal/launcher", "internal/permission", "internal/etcdflags", "internal/version"}},
 		{claim: "the plugin does not use the launcher, which needs Linux", from: "cmd/kubectl-etcd",
 			never: []string{module + "internal/launcher"}},
@@ -88,7 +90,8 @@ func TestDependencyRule(t *testing.T) {
 				for _, dep := range deps {
 					own := isBelow(dep, module+rule.from) || slices.ContainsFunc(rule.also, func(p string) bool { return isBelow(dep, module+p) })
 					forbidden := slices.ContainsFunc(rule.never, func(p string) bool { return isBelow(dep, p) }) || (rule.onlyStd && !isStd(dep))
-					if forbidden && !own {
+					allowed := own || slices.ContainsFunc(rule.libraries, func(p string) bool { return isBelow(dep, p) })
+					if forbidden && !allowed {
 						t.Errorf("%s depends on %s", pkg, dep)
 					}
 				}

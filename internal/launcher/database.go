@@ -16,7 +16,6 @@ const (
 	pageHeader      = 16 // length of the page header, which precedes the metadata
 	metaLength      = 64
 	metaPageSize    = 8  // offsets in the metadata
-	metaRoot        = 16 // page with the names of the buckets
 	metaPages       = 40 // number of pages in use
 	metaTransaction = 48
 	metaChecksum    = 56
@@ -48,16 +47,7 @@ func (v Volume) checkDatabase() error {
 }
 
 // lengthInUse returns the number of bytes that a database uses according to its header, or 0 if no meta page is valid.
-func lengthInUse(db io.ReaderAt) (int64, error) {
-	meta, err := newestMeta(db)
-	if meta == nil {
-		return 0, err
-	}
-	return int64(binary.NativeEndian.Uint64(meta[metaPages:])) * int64(binary.NativeEndian.Uint32(meta[metaPageSize:])), nil
-}
-
-// newestMeta returns the valid meta page with the higher transaction ID, or nil if neither is valid.
-func newestMeta(db io.ReaderAt) (found []byte, _ error) {
+func lengthInUse(db io.ReaderAt) (length int64, _ error) {
 	var newest uint64
 	pageSize := int64(os.Getpagesize())
 	for page := range int64(2) {
@@ -65,7 +55,7 @@ func newestMeta(db io.ReaderAt) (found []byte, _ error) {
 		if _, err := db.ReadAt(meta, page*pageSize+pageHeader); errors.Is(err, io.EOF) {
 			continue
 		} else if err != nil {
-			return nil, err
+			return 0, err
 		}
 		sum := fnv.New64a()
 		sum.Write(meta[:metaChecksum])
@@ -73,9 +63,9 @@ func newestMeta(db io.ReaderAt) (found []byte, _ error) {
 		valid := binary.NativeEndian.Uint32(meta) == boltMagic && binary.NativeEndian.Uint64(meta[metaChecksum:]) == sum.Sum64()
 		if valid && transaction >= newest {
 			newest = transaction
-			found = meta
 			pageSize = int64(binary.NativeEndian.Uint32(meta[metaPageSize:])) // a snapshot may come from another kind of machine
+			length = int64(binary.NativeEndian.Uint64(meta[metaPages:])) * pageSize
 		}
 	}
-	return found, nil
+	return length, nil
 }

@@ -12,5 +12,5 @@
 //   - hosts.go tells etcd the addresses of the other members while DNS does not have them yet.
 //   - startup_check.go runs a temporary etcd, for example to see whether it accepts its configuration.
 //
-// The launcher is PID 1 of every member, and must start fast. So this package uses only the standard library.
+// The launcher is PID 1 of every member, and must start fast. So this package uses only the standard library and bbolt.
 package launcher

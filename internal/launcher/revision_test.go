@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"go.etcd.io/bbolt"
+	bbolterrors "go.etcd.io/bbolt/errors"
 )
 
 // writeRevisions creates a database with the revisions 1 to last, between so many other buckets that their names need several pages.
@@ -68,6 +69,18 @@ func TestADatabaseWithoutAReadableRevisionIsNotRestored(t *testing.T) {
 		if err, refusal := b.startPod(GrantEmpty), (*Refusal)(nil); !errors.As(err, &refusal) || len(b.etcdutlCalls()) > 0 {
 			t.Errorf("%d bytes: got %v and the calls %q", length, err, b.etcdutlCalls())
 		}
+	}
+}
+
+func TestALockedDatabaseIsRefusedWithoutWaitingForever(t *testing.T) {
+	path := writeRevisions(t, 3, 10, 4096)
+	db, err := bbolt.Open(path, 0o600, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if _, err := lastRevision(path); !errors.Is(err, bbolterrors.ErrTimeout) {
+		t.Errorf("got %v", err)
 	}
 }
 
