@@ -65,25 +65,34 @@ func InitialDataChoice(uid string, fromSnapshot bool) string {
 	return "nothing-" + uid
 }
 
-// awaitInitialDataChoice blocks a new cluster if the user probably expects it to have the data of a previous one. It also blocks while the
-// chosen snapshot is unusable, because the choice cannot be changed later.
+// awaitInitialDataChoice blocks a new cluster until the user has chosen its initial data.
 func awaitInitialDataChoice(c Cluster) (Decision, bool) {
+	reason, evidence := c.missingDataChoice()
+	if reason == "" {
+		return noDecision()
+	}
+	return stall(reason, evidence+"; "+strings.Join(c.initialDataOptions(), "; "))
+}
+
+// missingDataChoice returns why a new cluster must not start yet, or empty strings. The user probably expects it to have the data of a
+// previous one. It also waits while the chosen snapshot is unusable, because the choice cannot be changed later.
+func (c Cluster) missingDataChoice() (reason, evidence string) {
 	// A paused cluster can wait until it is resumed. The exception is one with orphaned objects: it would adopt them, and lose that evidence.
 	asksLater := c.Want == 0 && !c.Origin.HasOwnerlessObjects
 	if c.isFormed() || c.Recovery.HasStopped() || asksLater || len(c.InitialMembers)+len(c.Members)+len(c.Orphans)+len(c.SetAside) > 0 {
-		return noDecision()
+		return "", ""
 	}
-	reason, evidence := c.evidenceOfEarlierData()
+	reason, evidence = c.evidenceOfEarlierData()
 	decided := c.Origin.Choice == InitialDataChoice(c.Origin.UID, c.Restore.Wanted)
 	switch {
 	case reason == "", decided && c.Restore.Obstacle == "":
-		return noDecision()
+		return "", ""
 	case decided:
 		evidence = c.Restore.Obstacle
 	case c.Origin.ChoiceError != "":
 		evidence = "the annotation " + startWithAnnotation + " is invalid: " + c.Origin.ChoiceError
 	}
-	return stall(reason, evidence+"; "+strings.Join(c.initialDataOptions(), "; "))
+	return reason, evidence
 }
 
 // initialDataOptions returns the commands that start a waiting cluster, the newest data first. None of them changes the spec.

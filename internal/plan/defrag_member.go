@@ -64,12 +64,11 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 	return d, ok
 }
 
-const (
-	// forDefragmentation is the value of ClientTraffic.WithheldReason for a member that is drained for a defragmentation.
-	forDefragmentation = "Defragmentation"
-	// serviceUpdateTimeout limits the wait until the client Service excludes a member. An admission policy may reject that update.
-	serviceUpdateTimeout = 30 * time.Second
-)
+// serviceUpdateTimeout limits the wait until the client Service excludes a member. An admission policy may reject that update.
+const serviceUpdateTimeout = 30 * time.Second
+
+// forDefragmentation is the value of ClientTraffic.WithheldReason for a member that is drained for a defragmentation.
+const forDefragmentation = "Defragmentation"
 
 // isWorthDraining reports whether m would keep its clients waiting for long, and the others can serve them.
 func isWorthDraining(c Cluster, m Member) bool {

@@ -9,6 +9,9 @@ type Effect struct {
 	by     Interruption
 }
 
+// EffectOf returns the effect that s declares.
+func EffectOf(s Step) Effect { return s.effect() }
+
 type effectKind int
 
 const (

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cockroachdb/datadriven"
@@ -68,7 +69,8 @@ func describeFitness(c Cluster, d Decision) (text string) {
 	if slow := MembersSlow(c); slow.Holds {
 		text = slow.Reason + ": " + slow.Message + "\n"
 	}
-	if suspects, _ := suspectNodes(c); len(suspects) > 0 && d.Step == Step(CreateMember{}) {
+	namesNode := func(r RecentReplacement) bool { return r.Node != "" }
+	if slices.ContainsFunc(c.RecentReplacements, namesNode) && d.Step == Step(CreateMember{}) {
 		text += fmt.Sprintf("avoids %+v\n", DomainsToAvoid(c))
 	}
 	return text + describeRemedies(c)

@@ -9,7 +9,8 @@ import (
 
 // mayTake is the gate that each step passes before it leaves the planner. A rule may ask the same invariants first, to choose its message
 // or another step. Nothing unsafe happens if it does not. declared are the interruptions that the row of the rule allows.
-func mayTake(c Cluster, e Effect, declared Interruption) Refusal {
+func mayTake(c Cluster, s Step, declared Interruption) Refusal {
+	e := EffectOf(s)
 	if e.kind == noEffect {
 		return Refusal{}
 	}
@@ -41,7 +42,9 @@ func mayTake(c Cluster, e Effect, declared Interruption) Refusal {
 	}
 }
 
-// refusalReasons are the reasons of a wait at the gate.
+// RefusalReason returns the reason of the wait that replaces s if the gate refuses it.
+func RefusalReason(s Step) string { return refusalReasons[EffectOf(s).kind] }
+
 var refusalReasons = map[effectKind]string{
 	addsMember: reasons.JoinRefused, copiesLeader: reasons.JoinRefused,
 	enlistsMember: reasons.PromotionRefused, promotesMember: reasons.PromotionRefused,

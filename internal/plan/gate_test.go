@@ -60,7 +60,7 @@ func TestGateRefusesEachKindOfEffect(t *testing.T) {
 		if d := firstDecision(c, careless); d.isStep() || d.Refusal.Invariant != tc.invariant || d.Reason == "" {
 			t.Errorf("%s: got %s (%s), want a wait for %s", describe(tc.step), describe(d.Step), d.Refusal, tc.invariant)
 		}
-		refused[tc.step.effect().kind] = true
+		refused[EffectOf(tc.step).kind] = true
 	}
 	for kind := noEffect + 1; kind <= copiesData; kind++ {
 		if !refused[kind] {

@@ -14,17 +14,19 @@ const (
 	// addFirstFrom is the number of voters from which a new member joins before the broken voter is removed. With fewer, etcd refuses to
 	// add a member while one is down (mayAddMember).
 	addFirstFrom = 5
-	// replacementPace is the minimum time between the starts of two replacements if the cause may be in the environment.
-	replacementPace = time.Minute
 	// learnerTimeout and learnerRate limit how long a learner may take to catch up: one minute, plus the time to transfer the database at
 	// learnerRate bytes per second. Over a slow network, another learner would not be faster.
 	learnerTimeout = time.Minute
 	learnerRate    = 1_000_000
-	// startTimeout is how much longer it may take if its process started late, for example because its image was pulled slowly.
-	startTimeout = 10 * time.Minute
 	// unschedulableTimeout is how long a new member may be unschedulable before a healthy one is removed to free capacity.
 	unschedulableTimeout = 3 * time.Minute
 )
+
+// startTimeout is how much longer it may take if its process started late, for example because its image was pulled slowly.
+const startTimeout = 10 * time.Minute
+
+// replacementPace is the minimum time between the starts of two replacements if the cause may be in the environment.
+const replacementPace = time.Minute
 
 // replaceLost continues the replacements that the status records, and then records the next one. A member that must not be removed yet
 // does not block others. For example, one of three members is healthy but has to be replaced on request, and another one has lost its

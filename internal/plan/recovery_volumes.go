@@ -127,7 +127,7 @@ func cleanUpAfterRecovery(c Cluster) (Decision, bool) {
 
 // disposeOf deletes a leftover. A volume that may be the newest copy is set aside instead.
 func disposeOf(c Cluster, o Leftover) (Decision, bool) {
-	switch refusal := mayTake(c, DeleteLeftover(o).effect(), 0); {
+	switch refusal := mayTake(c, DeleteLeftover(o), 0); {
 	case refusal.Allowed():
 		return takeStep(DeleteLeftover(o), reasons.CleaningUp, fmt.Sprintf("deleting %s %s, which is left over from a recovery", o.Kind, o.Name))
 	case !slices.ContainsFunc(c.SetAside, func(a SetAsideVolume) bool { return a.Volume == o.Name }):

@@ -1,45 +1,32 @@
 package plan
 
 import (
-	"flag"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cozystack/etcd-operator/internal/plan/plantest"
 )
 
-const reference = "../../docs/reference"
+// TestRulesPageIsUpToDate compares a page of docs/reference with the text that this file generates from the table of rules.
+// With -rewrite, the flag that also records the scenarios, it writes the page first.
+func TestRulesPageIsUpToDate(t *testing.T) {
+	plantest.CheckReference(t, "rules.md", rulesPage())
+}
 
-// TestReferencePagesAreUpToDate compares three pages of docs/reference with the text that this file generates from the planner's tables.
-// With -rewrite, the flag that also records the scenarios, it writes the pages first.
-func TestReferencePagesAreUpToDate(t *testing.T) {
-	for name, page := range map[string]string{"rules.md": rulesPage(), "invariants.md": invariantsPage(), "evidence.md": evidencePage()} {
-		path := filepath.Join(reference, name)
-		if f := flag.Lookup("rewrite"); f != nil && f.Value.String() == "true" {
-			if err := os.WriteFile(path, []byte(page), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-		have, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if string(have) != page {
-			t.Errorf("%s differs from the code: go test ./internal/plan -run Reference -rewrite", name)
-		}
-	}
+// TestInvariantPagesAreUpToDate compares two pages of docs/reference with the text that this file generates from the tables of invariants
+// and of evidence. With -rewrite, it writes the pages first.
+func TestInvariantPagesAreUpToDate(t *testing.T) {
+	plantest.CheckReference(t, "invariants.md", invariantsPage())
+	plantest.CheckReference(t, "evidence.md", evidencePage())
 }
 
 const steadyDoc = "No step is needed: the cluster matches its spec."
 
-const generated = "<!-- Generated from internal/plan: go test ./internal/plan -run Reference -rewrite -->\n\n"
-
 func rulesPage() string {
 	var b strings.Builder
-	b.WriteString(generated)
 	b.WriteString(`# Rules
 
 The operator tries these rules in order, takes at most one step, and then observes the cluster again. A rule that waits blocks only
@@ -114,7 +101,6 @@ var invariantLists = map[string][]Invariant{
 
 func invariantsPage() string {
 	var b strings.Builder
-	b.WriteString(generated)
 	b.WriteString(`# Invariants
 
 The operator changes or interrupts a member, and deletes or copies data, only if all invariants of the change hold. Otherwise the message
@@ -157,7 +143,6 @@ if the member is down anyway, or if members reject each other's certificates.
 
 func evidencePage() string {
 	var b strings.Builder
-	b.WriteString(generated)
 	b.WriteString(`# Evidence
 
 This table lists all failures of a member by the reason in ` + "`status.failure.reason`" + ` of its EtcdMember, and says when the member is
@@ -203,29 +188,26 @@ func remedyText(class Evidence) string {
 	return strings.Join(when, ", ")
 }
 
-func TestRulesAndInvariantsAreDescribedOnce(t *testing.T) {
-	describe := func(list string, docs map[string]string, name, doc string) {
-		if _, known := docs[name]; known || !strings.HasSuffix(doc, ".") {
-			t.Errorf("%s: %q is listed twice, or %q is not a sentence", list, name, doc)
-		}
-		docs[name] = doc
-	}
-	docs := map[string]string{}
+func TestRulesAreDescribedOnce(t *testing.T) {
+	describe := plantest.DescribedOnce(t, "rules")
 	for _, r := range rules {
-		describe("rules", docs, r.name, r.doc)
+		describe(r.name, r.doc)
 	}
-	classes := map[string]string{}
+}
+
+func TestInvariantsAreDescribedOnce(t *testing.T) {
+	describe := plantest.DescribedOnce(t, "evidence")
 	for _, class := range EvidenceClasses {
-		describe("evidence", classes, class.Reason, class.Doc)
+		describe(class.Reason, class.Doc)
 	}
-	interruptions := map[string]string{}
+	describe = plantest.DescribedOnce(t, "interruptions")
 	for _, inv := range interruptionInvariants {
-		describe("interruptions", interruptions, inv.Name, inv.Doc)
+		describe(inv.Name, inv.Doc)
 	}
 	for name, list := range invariantLists {
-		docs := map[string]string{}
+		describe = plantest.DescribedOnce(t, name)
 		for _, inv := range list {
-			describe(name, docs, inv.Name, inv.Doc)
+			describe(inv.Name, inv.Doc)
 		}
 	}
 }

@@ -31,10 +31,11 @@ const (
 	RestartWindow = 30 * time.Second
 	// restartExpiry adds the time until the Pod shows that etcd stops.
 	restartExpiry = RestartWindow + 15*time.Second
-	// backOffReset is how long a container must run before the kubelet resets its restart back-off. An earlier restart would leave it in
-	// CrashLoopBackOff for up to five minutes.
-	backOffReset = 10 * time.Minute
 )
+
+// backOffReset is how long a container must run before the kubelet resets its restart back-off. An earlier restart would leave it in
+// CrashLoopBackOff for up to five minutes.
+const backOffReset = 10 * time.Minute
 
 // Container is the container of a member's etcd.
 type Container struct {

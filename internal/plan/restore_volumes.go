@@ -24,8 +24,8 @@ func (r Recovery) awaitsInitialData() bool {
 }
 
 func (c Cluster) startsFromVolumes() bool {
-	_, isUndecided := awaitInitialDataChoice(c)
-	return c.Restore.FromVolumes && c.Want > 0 && !isUndecided
+	undecided, _ := c.missingDataChoice()
+	return c.Restore.FromVolumes && c.Want > 0 && undecided == ""
 }
 
 func beginRestoreOfVolumes(c Cluster) (Decision, bool) {

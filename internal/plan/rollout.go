@@ -30,17 +30,20 @@ const (
 	healthInterval = 5 * time.Second
 	// maxLag is how many Raft entries a member may be behind the leader while another one restarts.
 	maxLag = 1000
-	// lastingFailureTimeout is how long a member may be unready with a new template if its failure is permanent. Otherwise
-	// unreadyTimeout applies, plus the time to read the database at startRate.
-	lastingFailureTimeout = 30 * time.Second
-	unreadyTimeout        = 2 * time.Minute
 	// pendingTimeout is how long a Pod may wait for Kubernetes. A StorageClass that does not exist looks like a slow one.
 	pendingTimeout = 30 * time.Minute
-	// startRate is how fast a starting member reads its database at least, in bytes per second: a third of the usual 20 MB/s.
-	startRate = 20_000_000 / 3
 	// RefusedRetry is how long to wait before settings that Kubernetes refused are retried, if no member had to stop for them.
 	RefusedRetry = 5 * time.Minute
 )
+
+// startRate is how fast a starting member reads its database at least, in bytes per second: a third of the usual 20 MB/s.
+const startRate = 20_000_000 / 3
+
+const unreadyTimeout = 2 * time.Minute
+
+// lastingFailureTimeout is how long a member may be unready with a new template if its failure is permanent. Otherwise
+// unreadyTimeout applies, plus the time to read the database at startRate.
+const lastingFailureTimeout = 30 * time.Second
 
 // isSettling reports whether m has only just started, or is still far behind the leader.
 func isSettling(m Member) bool { return !m.Leaving() && (m.UpFor < healthInterval || m.Lag >= maxLag) }

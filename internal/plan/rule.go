@@ -92,9 +92,9 @@ func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
 			return awaitSlot(d, why)
 		}
 	}
-	if refusal := mayTake(c, d.Step.effect(), r.interrupts); !refusal.Allowed() {
+	if refusal := mayTake(c, d.Step, r.interrupts); !refusal.Allowed() {
 		message := fmt.Sprintf("%s; this step is blocked: %s", d.Message, refusal)
-		d, _ = waitForInvariant(refusalReasons[d.Step.effect().kind], message, refusal, progress.RetryDelay)
+		d, _ = waitForInvariant(RefusalReason(d.Step), message, refusal, progress.RetryDelay)
 		d.Rule = r.name
 	}
 	return d, r.blocks

@@ -39,7 +39,10 @@ func TestScenarios(t *testing.T) {
 	})
 }
 
-func describe(s Step) string { return strings.TrimPrefix(fmt.Sprintf("%T%v", s, s), "plan.") }
+func describe(s Step) string {
+	_, text, _ := strings.Cut(fmt.Sprintf("%T%v", s, s), ".")
+	return text
+}
 
 func describeNewMember(c Cluster, d Decision) string {
 	if d.Step == Step(CreateMember{}) && GetsFormerSettings(c) {

@@ -9,12 +9,11 @@ import (
 // Space is the quota of the database and the size of the smallest volume, in bytes. 0 means unknown.
 type Space struct{ Quota, Volume int64 }
 
-const (
-	// maxVolumeShare is the largest quota without a warning, in percent of the volume. The rest is for the WAL and etcd's own snapshots.
-	maxVolumeShare = 80
-	// maxQuotaShare is how large a database may be, in percent of its quota, so that etcd can accept writes for some time.
-	maxQuotaShare = 90
-)
+// maxVolumeShare is the largest quota without a warning, in percent of the volume. The rest is for the WAL and etcd's own snapshots.
+const maxVolumeShare = 80
+
+// maxQuotaShare is how large a database may be, in percent of its quota, so that etcd can accept writes for some time.
+const maxQuotaShare = 90
 
 // QuotaNearVolumeSize reports whether a volume may become full before the quota stops writes.
 func QuotaNearVolumeSize(s Space) Condition {

@@ -14,15 +14,16 @@ import (
 const keptHistory = compaction.KeptHistory
 
 const (
-	// countingTimeout limits the wait after a compaction for all members to report the freed space (see countFreeSpace), once one of them has.
-	// Meanwhile, the rules after "compact" in rules.go do not run.
-	countingTimeout = 3 * time.Minute
 	// firstCount applies instead of countingTimeout while no member has reported free space. Most likely there is none.
 	firstCount = 10 * time.Second
 	// recountInterval is how often members recompute their free space: a client may have compacted, or the operator may have been down. Each
 	// recount is a step and resets SinceLastStep, so only shorter timeouts can expire.
 	recountInterval = 30 * time.Minute
 )
+
+// countingTimeout limits the wait after a compaction for all members to report the freed space (see countFreeSpace), once one of them has.
+// Meanwhile, the rules after "compact" in rules.go do not run.
+const countingTimeout = 3 * time.Minute
 
 // History describes the old revisions of keys, which use space in the database until they are compacted.
 type History struct {

@@ -117,11 +117,11 @@ func TestAFullDatabaseOfTheDefaultSizeIsDefragmented(t *testing.T) {
 		Members: []Member{{Name: "a", DBSize: 512 << 20, DBInUse: 170 << 20, Quota: 512 << 20, CanShortenWAL: true}}}
 	m := &c.Members[0]
 	words["well"](m)
-	if d := Next(c); d.Rule == "defragment" || !needsShorterWAL(c, *m) {
+	if d := Next(c); d.Rule == "defragment" || !needsRestart(Assess(Facts(c)).Members[0]) {
 		t.Errorf("beside a long log, the copy has no room: %+v", d)
 	}
 	m.ShortWAL = true
-	if d := Next(c); d.Rule != "defragment" || needsShorterWAL(c, *m) {
+	if d := Next(c); d.Rule != "defragment" || needsRestart(Assess(Facts(c)).Members[0]) {
 		t.Errorf("with a short log: %+v", d)
 	}
 	m.RestartChanges, c.Space.Quota = "options", 600<<20

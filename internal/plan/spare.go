@@ -33,7 +33,6 @@ type Spare struct {
 }
 
 const (
-	minVotersForSpare = 3
 	// spareRequeue is how often a cluster with a running spare is observed. No watch reports a node that has just lost power.
 	spareRequeue = 3 * time.Second
 	// spareResponseTimeout is how long the operator waits for a spare that has just stopped responding, while a voter is missing.
@@ -49,6 +48,8 @@ const (
 	// replays it, and becomes as large as the voters were before their defragmentation.
 	spareMinAge = time.Hour
 )
+
+const minVotersForSpare = 3
 
 // Current returns the spare that is not leaving.
 func (s Spare) Current() (Member, bool) {

@@ -225,7 +225,8 @@ type (
 
 // StepName returns the name of a step for metrics and messages, such as Promote.
 func StepName(s Step) string {
-	return strings.TrimPrefix(fmt.Sprintf("%T", s), "plan.")
+	_, name, _ := strings.Cut(fmt.Sprintf("%T", s), ".")
+	return name
 }
 
 // Decision is the next step and its reason. Reason and Message are used unchanged in conditions and Events.

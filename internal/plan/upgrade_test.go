@@ -82,7 +82,7 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 			c.Versions.Members[i].KeepsUntilDeleted, c.Versions.Cluster = "3.5.35", "3.5.0"
 		}
 	}
-	upgrade := func(change func(*Cluster)) Cluster {
+	upgrading := func(change func(*Cluster)) Cluster {
 		return with(healthyCluster("3.6.16", "3.5.35", "3.5.35", "3.5.35", "3.5.35"), change)
 	}
 	for _, tc := range []struct {
@@ -101,45 +101,45 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 		{"back to a known crash", with(healthyCluster("3.7.2", "3.7.5", "3.7.5"), from35), TargetSpecWithoutVersion, "crashes on WAL"},
 		{"the patch without the crash", with(healthyCluster("3.7.4", "3.6.16", "3.6.16", "3.6.16", "3.6.16"), from35), TargetSpec, ""},
 		{"members have not crashed", with(healthyCluster("3.7.3", "3.7.3", "3.7.3"), from35), TargetSpec, ""},
-		{"another minor version, and all checks pass", upgrade(func(*Cluster) {}), TargetSpec, ""},
+		{"another minor version, and all checks pass", upgrading(func(*Cluster) {}), TargetSpec, ""},
 
-		{"a member is down", upgrade(func(c *Cluster) { c.Members[1].Health = Responds }), TargetCurrent, ""},
-		{"a member does not report its version", upgrade(func(c *Cluster) { c.Versions.Members[0].Runs = "" }), TargetCurrent, ""},
-		{"the data was not compared", upgrade(func(c *Cluster) { c.Versions.Compared = Condition{Reason: NotCompared} }), TargetCurrent, ""},
-		{"a snapshot is to be taken", upgrade(func(c *Cluster) { c.Versions.UpgradeSnapshot.Wanted = true }), TargetCurrent, ""},
+		{"a member is down", upgrading(func(c *Cluster) { c.Members[1].Health = Responds }), TargetCurrent, ""},
+		{"a member does not report its version", upgrading(func(c *Cluster) { c.Versions.Members[0].Runs = "" }), TargetCurrent, ""},
+		{"the data was not compared", upgrading(func(c *Cluster) { c.Versions.Compared = Condition{Reason: NotCompared} }), TargetCurrent, ""},
+		{"a snapshot is to be taken", upgrading(func(c *Cluster) { c.Versions.UpgradeSnapshot.Wanted = true }), TargetCurrent, ""},
 		{"the snapshot was taken",
-			upgrade(func(c *Cluster) { c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Taken: "s"} }), TargetSpec, ""},
-		{"the startup check is due", upgrade(func(c *Cluster) { c.StartupCheck.Required = true }), TargetCurrent, ""},
-		{"the startup check failed", upgrade(func(c *Cluster) {
+			upgrading(func(c *Cluster) { c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Taken: "s"} }), TargetSpec, ""},
+		{"the startup check is due", upgrading(func(c *Cluster) { c.StartupCheck.Required = true }), TargetCurrent, ""},
+		{"the startup check failed", upgrading(func(c *Cluster) {
 			c.StartupCheck = StartupCheck{Required: true, Result: StartupRefused, Message: "no"}
 		}), TargetCurrent, ""},
 
 		// The other settings wait at most snapshotHold for the snapshot that precedes an upgrade.
-		{"the snapshot is being taken", upgrade(func(c *Cluster) {
+		{"the snapshot is being taken", upgrading(func(c *Cluster) {
 			c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Taking: "s", TakingFor: snapshotHold - 1}
 		}), TargetCurrent, ""},
-		{"the snapshot takes long", upgrade(func(c *Cluster) {
+		{"the snapshot takes long", upgrading(func(c *Cluster) {
 			c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Taking: "s", TakingFor: snapshotHold}
 		}), TargetSpecWithoutVersion, ""},
 		// NotCompared only keeps the upgrade from beginning, so that the result shows whether the slow snapshot counts as a lasting obstacle.
-		{"a slow second snapshot is no lasting obstacle if one is complete", upgrade(func(c *Cluster) {
+		{"a slow second snapshot is no lasting obstacle if one is complete", upgrading(func(c *Cluster) {
 			c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Taken: "r", Taking: "s", TakingFor: snapshotHold}
 			c.Versions.Compared = Condition{Reason: NotCompared}
 		}), TargetCurrent, ""},
-		{"the comparison has no clear result", upgrade(func(c *Cluster) {
+		{"the comparison has no clear result", upgrading(func(c *Cluster) {
 			c.Versions.Compared = Condition{Reason: ComparedUnclear}
 		}), TargetSpecWithoutVersion, ""},
-		{"a member has been unready for long", upgrade(func(c *Cluster) {
+		{"a member has been unready for long", upgrading(func(c *Cluster) {
 			c.Members[1].Health, c.Members[1].UnreadyFor = Responds, unreadyTimeout
 		}), TargetSpecWithoutVersion, ""},
-		{"a member has failed", upgrade(func(c *Cluster) {
+		{"a member has failed", upgrading(func(c *Cluster) {
 			c.Members[1].Health, c.Members[1].LossReason = Responds, "OutOfMemory"
 		}), TargetSpecWithoutVersion, ""},
-		{"an alarm", upgrade(func(c *Cluster) { c.Alarms = []Alarm{{ID: 1}} }), TargetSpecWithoutVersion, ""},
-		{"the data differs", upgrade(func(c *Cluster) { c.Versions.Compared = Condition{Reason: "Diverged"} }), TargetSpecWithoutVersion, ""},
-		{"certificates expire soon", upgrade(func(c *Cluster) { c.Versions.ShortLived = "soon" }), TargetSpecWithoutVersion, ""},
-		{"a database at 80 % of its quota", upgrade(func(c *Cluster) { c.Versions.FullestDB = 80 }), TargetSpecWithoutVersion, ""},
-		{"the snapshot failed", upgrade(func(c *Cluster) {
+		{"an alarm", upgrading(func(c *Cluster) { c.Alarms = []Alarm{{ID: 1}} }), TargetSpecWithoutVersion, ""},
+		{"the data differs", upgrading(func(c *Cluster) { c.Versions.Compared = Condition{Reason: "Diverged"} }), TargetSpecWithoutVersion, ""},
+		{"certificates expire soon", upgrading(func(c *Cluster) { c.Versions.ShortLived = "soon" }), TargetSpecWithoutVersion, ""},
+		{"a database at 80 % of its quota", upgrading(func(c *Cluster) { c.Versions.FullestDB = 80 }), TargetSpecWithoutVersion, ""},
+		{"the snapshot failed", upgrading(func(c *Cluster) {
 			c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Failed: "s"}
 		}), TargetSpecWithoutVersion, ""},
 		{"two minor versions up", healthyCluster("3.7.3", "3.5.35", "3.5.35", "3.5.35"), TargetSpecWithoutVersion, "3.6.18 first"},
