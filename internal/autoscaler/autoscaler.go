@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // Kind is the kind of an autoscaler.
@@ -28,7 +28,7 @@ var Kind = schema.GroupVersionKind{Group: "autoscaling.k8s.io", Version: "v1", K
 
 // Found is the VerticalPodAutoscaler (VPA) that applies to a cluster. Its Name is empty if there is none.
 type Found struct {
-	plan.Autoscaler
+	model.Autoscaler
 	PolicyHash string
 	Off        bool     // its mode is Off: it only recommends
 	Obstacle   string   // why the operator cannot follow it

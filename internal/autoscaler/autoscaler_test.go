@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 const ref = "targetRef: {apiVersion: etcd-operator.cozystack.io/v1alpha2, kind: EtcdCluster, name: demo}, "
@@ -45,9 +45,9 @@ func TestPoliciesAreRead(t *testing.T) {
   evictionRequirements: [{resources: [memory], changeRequirement: TargetHigherThanRequests}]},
   resourcePolicy: {containerPolicies: [{containerName: etcd, controlledResources: [cpu], controlledValues: RequestsOnly,
   minAllowed: {cpu: 50m}, maxAllowed: {cpu: 100P}}, {containerName: "*", mode: "Off"}]}`)
-	want := plan.Autoscaler{
-		Name: "z", Method: plan.InPlaceOnly, Target: plan.Amounts{2000}, Min: plan.Amounts{50}, Max: plan.Amounts{1 << 50},
-		Requirements: []plan.ChangeRequirement{{Resources: []int{plan.Memory}, Higher: true}},
+	want := model.Autoscaler{
+		Name: "z", Method: model.InPlaceOnly, Target: model.Amounts{2000}, Min: model.Amounts{50}, Max: model.Amounts{1 << 50},
+		Requirements: []model.ChangeRequirement{{Resources: []int{model.Memory}, Higher: true}},
 	}
 	if diff := cmp.Diff(want, got.Autoscaler); diff != "" {
 		t.Error(diff)

@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 func TestLimitRangesBoundTheRequests(t *testing.T) {
@@ -30,7 +30,7 @@ func TestLimitRangesBoundTheRequests(t *testing.T) {
 		kubetest.Must(t, yaml.Unmarshal([]byte("{metadata: {name: r}, spec: {limits: "+tc.limits+"}}"), &limitRange))
 		f := Found{ScalesLimits: tc.scales}
 		kubetest.Must(t, f.ReadLimitRanges(t.Context(), kubetest.NewClient(&limitRange), c))
-		if f.LeastAdmitted != (plan.Amounts{0, tc.least << 20}) || f.MostAdmitted != (plan.Amounts{0, tc.most << 20}) {
+		if f.LeastAdmitted != (model.Amounts{0, tc.least << 20}) || f.MostAdmitted != (model.Amounts{0, tc.most << 20}) {
 			t.Errorf("%s: from %v to %v, want %d to %d MiB", name, f.LeastAdmitted, f.MostAdmitted, tc.least, tc.most)
 		}
 	}

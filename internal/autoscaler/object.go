@@ -13,7 +13,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -46,7 +46,7 @@ type containerPolicy struct {
 	ControlledResources                   []corev1.ResourceName // nil means all, and an empty list none
 }
 
-type amounts plan.Amounts
+type amounts model.Amounts
 
 var (
 	// plausible excludes negative quantities, and exponents that take minutes to parse.
@@ -81,30 +81,31 @@ func (a *amounts) UnmarshalJSON(text []byte) error {
 }
 
 // methods maps the update modes that change Pods. Even if a mode allows a restart, an in-place resize is tried first.
-var methods = map[string]plan.ResizeMethod{
-	"": plan.InPlaceOrRestart, "Auto": plan.InPlaceOrRestart, "Recreate": plan.InPlaceOrRestart, "InPlaceOrRecreate": plan.InPlaceOrRestart,
-	"InPlace": plan.InPlaceOnly, "Initial": plan.WithNextPod,
+var methods = map[string]model.ResizeMethod{
+	"": model.InPlaceOrRestart, "Auto": model.InPlaceOrRestart, "Recreate": model.InPlaceOrRestart,
+	"InPlaceOrRecreate": model.InPlaceOrRestart,
+	"InPlace":           model.InPlaceOnly, "Initial": model.WithNextPod,
 }
 
 func (o *object) convert(c *v1alpha2.EtcdCluster) Found {
 	update, policy := o.Spec.UpdatePolicy, o.policy()
 	f := Found{Off: update.UpdateMode == "Off" || policy.Mode == "Off",
-		Method: methods[update.UpdateMode], Min: plan.Amounts(policy.MinAllowed), Max: plan.Amounts(policy.MaxAllowed),
+		Method: methods[update.UpdateMode], Min: model.Amounts(policy.MinAllowed), Max: model.Amounts(policy.MaxAllowed),
 		ScalesLimits: policy.ControlledValues != "RequestsOnly"}
 	f.Target, f.UpperBound = o.recommendation(policy)
-	if f.Method == plan.InPlaceOrRestart && update.MinReplicas > ptr.Deref(c.Spec.Replicas, 3) {
-		f.Method = plan.InPlaceOnly
+	if f.Method == model.InPlaceOrRestart && update.MinReplicas > ptr.Deref(c.Spec.Replicas, 3) {
+		f.Method = model.InPlaceOnly
 	}
 	for _, r := range update.EvictionRequirements {
 		f.Requirements = append(f.Requirements,
-			plan.ChangeRequirement{Resources: indexes(r.Resources), Higher: r.ChangeRequirement == "TargetHigherThanRequests"})
+			model.ChangeRequirement{Resources: indexes(r.Resources), Higher: r.ChangeRequirement == "TargetHigherThanRequests"})
 	}
 	switch {
 	case f.Off:
 		f.Obstacle = "has the mode Off"
 	case f.Method == "":
 		f.Obstacle = fmt.Sprintf("has the unknown updateMode %.40q", update.UpdateMode)
-	case f.Target == plan.Amounts{}:
+	case f.Target == model.Amounts{}:
 		f.Obstacle = "recommends nothing for the container etcd"
 	}
 	return f
@@ -123,7 +124,7 @@ func (o *object) policy() (policy containerPolicy) {
 	return policy
 }
 
-func (o *object) recommendation(policy containerPolicy) (target, upperBound plan.Amounts) {
+func (o *object) recommendation(policy containerPolicy) (target, upperBound model.Amounts) {
 	if policy.ControlledResources == nil {
 		policy.ControlledResources = resource.Resizable
 	}
@@ -138,7 +139,7 @@ func (o *object) recommendation(policy containerPolicy) (target, upperBound plan
 	return target, upperBound
 }
 
-// indexes returns the positions of the named resources in plan.Amounts.
+// indexes returns the positions of the named resources in model.Amounts.
 func indexes(names []corev1.ResourceName) (all []int) {
 	for i, name := range resource.Resizable {
 		if slices.Contains(names, name) {

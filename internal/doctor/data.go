@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/inventory"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -95,12 +95,12 @@ func backupFailing(s *Subject) string {
 }
 
 func quotaNearVolume(s *Subject) string {
-	return plan.QuotaNearVolumeSize(s.PlannerInput.Space).Message
+	return space.QuotaNearVolumeSize(s.PlannerInput.Space).Message
 }
 
-func volumeGrowthBlocked(s *Subject) string { return plan.VolumeGrowthBlocked(s.PlannerInput).Message }
+func volumeGrowthBlocked(s *Subject) string { return space.VolumeGrowthBlocked(s.PlannerInput).Message }
 
-func smallVolume(s *Subject) string { return plan.SmallVolume(s.PlannerInput.Space).Message }
+func smallVolume(s *Subject) string { return space.SmallVolume(s.PlannerInput.Space).Message }
 
 func databaseNearQuota(s *Subject) string {
 	for _, m := range s.PlannerInput.Members {

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/autoscaler"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
@@ -20,7 +20,7 @@ type Subject struct {
 	Now          time.Time
 	Cluster      *v1alpha2.EtcdCluster
 	State        *observe.State // nil if the members could not be reached
-	PlannerInput plan.Cluster   // the observed state that package plan decides on
+	PlannerInput model.Cluster  // the observed state that package plan decides on
 
 	OperatorAbsentFor time.Duration
 	Schedules         []v1alpha2.EtcdSnapshotSchedule // the cluster's schedules

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 var now = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
@@ -49,8 +49,8 @@ func healthy() *Subject {
 			},
 		},
 		State: &observe.State{},
-		PlannerInput: plan.Cluster{
-			Want: 3, ClusterID: 1, ObservedID: 1, HasMemberList: true, Space: plan.Space{Quota: 2 << 30, Volume: 10 << 30},
+		PlannerInput: model.Cluster{
+			Want: 3, ClusterID: 1, ObservedID: 1, HasMemberList: true, Space: model.Space{Quota: 2 << 30, Volume: 10 << 30},
 		},
 		SchedulesKnown: true,
 		Schedules:      []v1alpha2.EtcdSnapshotSchedule{{Name: "nightly"}},
@@ -61,8 +61,8 @@ func healthy() *Subject {
 		Measurements: map[string]etcd.Measurements{},
 	}
 	for i, name := range []string{"a", "b", "c"} {
-		s.PlannerInput.Members = append(s.PlannerInput.Members, plan.Member{
-			Name: name, ID: uint64(i + 1), Role: plan.Voter, Health: plan.Serves, Ready: true,
+		s.PlannerInput.Members = append(s.PlannerInput.Members, model.Member{
+			Name: name, ID: uint64(i + 1), Role: model.Voter, Health: model.Serves, Ready: true,
 			DBSize: 200 << 20, DBInUse: 190 << 20, Quota: 2 << 30,
 		})
 		pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n-" + name}}
@@ -73,7 +73,7 @@ func healthy() *Subject {
 		s.Cluster.Status.Members = append(s.Cluster.Status.Members, summary)
 		s.Measurements[name] = etcd.Measurements{Started: now.Add(-day), Clock: now}
 	}
-	s.PlannerInput.Members[0].Health = plan.Leads
+	s.PlannerInput.Members[0].Health = model.Leads
 	return s
 }
 
@@ -98,17 +98,19 @@ func (s *Subject) condition(kind string, status metav1.ConditionStatus, reason s
 var risks = map[string]func(*Subject){
 	"Unavailable": func(s *Subject) {
 		for i := range s.PlannerInput.Members {
-			s.PlannerInput.Members[i].Health, s.PlannerInput.Members[i].Ready = plan.Responds, false
+			s.PlannerInput.Members[i].Health, s.PlannerInput.Members[i].Ready = model.Responds, false
 		}
 	},
 	"AvailabilityUnknown": func(s *Subject) {
-		s.PlannerInput.Members[1].Health, s.PlannerInput.Members[2].Health = plan.Responds, plan.Responds
+		s.PlannerInput.Members[1].Health, s.PlannerInput.Members[2].Health = model.Responds, model.Responds
 	},
-	"MemberDown":     func(s *Subject) { s.PlannerInput.Members[1].Health = plan.Responds },
-	"AlarmRaised":    func(s *Subject) { s.PlannerInput.Alarms = []plan.Alarm{{ID: 1}} },
+	"MemberDown":     func(s *Subject) { s.PlannerInput.Members[1].Health = model.Responds },
+	"AlarmRaised":    func(s *Subject) { s.PlannerInput.Alarms = []model.Alarm{{ID: 1}} },
 	"OperatorAbsent": func(s *Subject) { s.OperatorAbsentFor = time.Hour },
-	"StandbyBehind":  func(s *Subject) { s.PlannerInput.Standby = plan.Standby{Wanted: true, HasData: true, Lag: time.Hour} },
-	"StandbyUnfit":   func(s *Subject) { s.PlannerInput.Standby = plan.Standby{Wanted: true, Obstacle: "set spec.tls.client"} },
+	"StandbyBehind":  func(s *Subject) { s.PlannerInput.Standby = model.Standby{Wanted: true, HasData: true, Lag: time.Hour} },
+	"StandbyUnfit": func(s *Subject) {
+		s.PlannerInput.Standby = model.Standby{Wanted: true, Obstacle: "set spec.tls.client"}
+	},
 	"TwoPrimaries": func(s *Subject) {
 		both := metav1.Condition{Type: v1alpha2.ConditionTwoPrimaries, Status: "True", Reason: v1alpha2.ReasonFormerPrimaryRuns, Message: "both"}
 		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, both)
@@ -120,8 +122,8 @@ var risks = map[string]func(*Subject){
 		})
 	},
 	"CleanupDeferred": func(s *Subject) {
-		unused := plan.UnusedData{Volume: "data-a", Directory: "data", Abandoned: true, LacksSELinuxLevel: true}
-		s.PlannerInput.Recovery.UnusedDirectories = []plan.UnusedData{unused}
+		unused := model.UnusedData{Volume: "data-a", Directory: "data", Abandoned: true, LacksSELinuxLevel: true}
+		s.PlannerInput.Recovery.UnusedDirectories = []model.UnusedData{unused}
 	},
 	"AccessKept": func(s *Subject) {
 		kept := metav1.Condition{Type: v1alpha2.ConditionAuthReady, Status: "True", Reason: v1alpha2.ReasonAccessKept, Message: "user app"}
@@ -189,12 +191,12 @@ var risks = map[string]func(*Subject){
 		s.PlannerInput.Members[0].DBSize, s.PlannerInput.Members[0].DBInUse = 1900<<20, 1900<<20
 	},
 	"RemedyFailed": func(s *Subject) {
-		s.PlannerInput.Remediations = []plan.Attempt{{Step: "MoveClients", Member: "a", Outcome: plan.NoEffect}}
+		s.PlannerInput.Remediations = []model.Attempt{{Step: "MoveClients", Member: "a", Outcome: model.NoEffect}}
 	},
 	"VolumeGrowthBlocked": func(s *Subject) {
-		s.PlannerInput.VolumeGrowth = plan.VolumeGrowth{Limit: 1 << 30, Volumes: []plan.GrowingVolume{{Member: "a", NotExpandable: true}}}
+		s.PlannerInput.VolumeGrowth = model.VolumeGrowth{Limit: 1 << 30, Volumes: []model.GrowingVolume{{Member: "a", NotExpandable: true}}}
 	},
-	"SmallVolume":         func(s *Subject) { s.PlannerInput.Space = plan.Space{Quota: 128 << 20, Volume: 256 << 20} },
+	"SmallVolume":         func(s *Subject) { s.PlannerInput.Space = model.Space{Quota: 128 << 20, Volume: 256 << 20} },
 	"LogNearVolume":       func(s *Subject) { s.startWithoutFlags("3.6.16") },
 	"LogNearMemory":       func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("128Mi") },
 	"WriteSizeLimited":    func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("1Gi") },

@@ -17,6 +17,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -50,7 +52,7 @@ func memberDown(s *Subject) string {
 	var found []string
 	for _, m := range s.PlannerInput.Members {
 		switch {
-		case !s.isRunning() || m.Role != plan.Voter:
+		case !s.isRunning() || m.Role != model.Voter:
 		case m.Stuck != "" && m.LossReason == "": // a stuck member may still serve a single read
 			found = append(found, whyNotServing(m.Name, m.Stuck))
 		case m.Healthy():
@@ -63,7 +65,7 @@ func memberDown(s *Subject) string {
 	return notHealthy(found)
 }
 
-func isRestarting(m plan.Member) bool {
+func isRestarting(m model.Member) bool {
 	isStartingUp := m.Starting && !m.WasReady()
 	return m.Stopping() || m.PodOutdated || isStartingUp
 }
@@ -80,7 +82,7 @@ func whyNotServing(member string, cause fitness.Cause) string {
 }
 
 func noReadySpare(s *Subject) string {
-	if spare := plan.SpareReady(s.PlannerInput); s.isRunning() && !spare.Holds {
+	if spare := lifecycle.SpareReady(s.PlannerInput); s.isRunning() && !spare.Holds {
 		return spare.Message
 	}
 	return ""
@@ -141,13 +143,13 @@ func clusterMissing(s *Subject) string {
 }
 
 // awaitsNode finds a Pod without a node that blocks a rollout or a new member. That need not set Stalled, because a node may still come.
-func awaitsNode(c plan.Cluster) string {
+func awaitsNode(c model.Cluster) string {
 	const patience = 30 * time.Second
 	if pod := c.StartupCheck.Pod; pod.Current && pod.SchedulerMessage != "" && pod.Age >= patience {
 		return "the rollout waits, because the startup check Pod is unschedulable: " + pod.SchedulerMessage
 	}
 	for _, m := range c.Members {
-		isJoining := m.Role != plan.Voter // memberDown reports voters
+		isJoining := m.Role != model.Voter // memberDown reports voters
 		if isJoining && m.LacksCapacity && !m.Pending && m.UnreadyFor >= patience {
 			return fmt.Sprintf("the new member %s cannot start (%s)", m.Name, m.Problem)
 		}
@@ -277,7 +279,7 @@ func memberQuotaUsage(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 }
 
 func remedyFailed(s *Subject) string {
-	return strings.Join(plan.FailedRemediations(s.PlannerInput), "; ")
+	return strings.Join(lifecycle.FailedRemediations(s.PlannerInput), "; ")
 }
 
 func manyRestarts(s *Subject) string {

@@ -1,9 +1,12 @@
 package doctor
 
-import "github.com/cozystack/etcd-operator/internal/plan/progress"
+import (
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/recovery"
+)
 
 func cleanupDeferred(s *Subject) string {
-	deferred := s.PlannerInput.DeferredCleanups()
+	deferred := recovery.DeferredCleanups(s.PlannerInput)
 	if len(deferred) == 0 {
 		return ""
 	}

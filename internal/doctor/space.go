@@ -8,15 +8,17 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 )
 
 // alarmRemediation takes the advice for NOSPACE from the condition Available. Without access to the members, the recorded one applies.
 func alarmRemediation(s *Subject) string {
-	var available plan.Condition
+	var available model.Condition
 	if s.State != nil {
 		available = plan.Available(s.PlannerInput)
 	} else if recorded := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionAvailable); recorded != nil {
-		available = plan.Condition{Reason: recorded.Reason, Message: recorded.Message}
+		available = model.Condition{Reason: recorded.Reason, Message: recorded.Message}
 	}
 	_, advice, _ := strings.Cut(available.Message, "; ")
 	if available.Reason != v1alpha2.ReasonNoSpaceAlarm || advice == "" {
@@ -26,7 +28,7 @@ func alarmRemediation(s *Subject) string {
 }
 
 func spaceRemediation(s *Subject) string {
-	return asRemediation(s.PlannerInput.LargestDatabase().Advice())
+	return asRemediation(space.LargestDatabase(s.PlannerInput).Advice())
 }
 
 var commandOrField = regexp.MustCompile(`"([^"]+)"|\b((?:spec|options)(?:\.\w+)+)`)

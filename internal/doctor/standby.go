@@ -5,20 +5,21 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func standbyBehind(s *Subject) string {
 	switch st := s.PlannerInput.Standby; {
-	case st.IsBehind() && !st.HasData:
+	case bootstrap.IsStandbyBehind(st) && !st.HasData:
 		return "the standby has no data: " + st.Problem
-	case st.IsBehind():
+	case bootstrap.IsStandbyBehind(st):
 		return strings.TrimSuffix(fmt.Sprintf("the standby is %s behind: %s", st.Lag, st.Problem), ": ")
 	}
 	return ""
 }
 
-func standbyUnfit(s *Subject) string { return s.PlannerInput.Standby.UnfitReason() }
+func standbyUnfit(s *Subject) string { return bootstrap.StandbyUnfitReason(s.PlannerInput.Standby) }
 
 func twoPrimaries(s *Subject) string {
 	return resource.MessageWith(s.Cluster, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns)

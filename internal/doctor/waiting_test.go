@@ -7,16 +7,16 @@ import (
 
 	. "github.com/onsi/gomega"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 func TestAChangeThatWaitsForANodeIsReported(t *testing.T) {
 	const cause = "3 node(s) didn't match Pod's node affinity/selector"
 	for age, want := range map[time.Duration]bool{time.Second: false, time.Minute: true} {
 		rollout, growth := healthy(), healthy()
-		rollout.PlannerInput.StartupCheck.Pod = plan.StartupCheckPod{Exists: true, Current: true, SchedulerMessage: cause, Age: age}
+		rollout.PlannerInput.StartupCheck.Pod = model.StartupCheckPod{Exists: true, Current: true, SchedulerMessage: cause, Age: age}
 		m := &growth.PlannerInput.Members[2]
-		m.Role, m.LacksCapacity, m.Problem, m.UnreadyFor = plan.Learner, true, cause, age
+		m.Role, m.LacksCapacity, m.Problem, m.UnreadyFor = model.Learner, true, cause, age
 		for name, s := range map[string]*Subject{"rollout": rollout, "new member": growth} {
 			if got := specNotMet(s); strings.Contains(got, cause) != want {
 				t.Errorf("%s, after %s: got %q", name, age, got)

@@ -7,8 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // fitnessGauges are the gauges of members that are slow or do not serve.
@@ -40,7 +40,7 @@ func newFitnessGauges(r prometheus.Registerer) *fitnessGauges {
 }
 
 // set replaces the series of a cluster. A paused cluster has none.
-func (v *fitnessGauges) set(key types.NamespacedName, c plan.Cluster) {
+func (v *fitnessGauges) set(key types.NamespacedName, c model.Cluster) {
 	var current []fitnessSeries
 	for _, m := range c.Members {
 		for _, one := range []fitnessSeries{{v.slow, m.Name, m.Slow}, {v.notServing, m.Name, m.Stuck}} {

@@ -6,11 +6,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cozystack/etcd-operator/internal/metrics"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
-func unfitCluster() plan.Cluster {
+func unfitCluster() model.Cluster {
 	c := degradedCluster()
 	c.Members[0].Slow, c.Members[1].Stuck = fitness.SlowDisk, fitness.NoLeader
 	return c

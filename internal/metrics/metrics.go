@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // Metrics holds the metrics. All methods are safe for concurrent use.
@@ -133,7 +135,7 @@ func (m *Metrics) CountRefusal(rule, invariant string) {
 }
 
 // SetCluster sets the gauges for the numbers of a cluster's members, for those that are slow or do not serve, and for its availability.
-func (m *Metrics) SetCluster(key types.NamespacedName, c plan.Cluster) {
+func (m *Metrics) SetCluster(key types.NamespacedName, c model.Cluster) {
 	m.setStandby(key, c.Standby)
 	if c.Standby.Wanted {
 		c.Want = 0 // as in a pause, so that alerts about missing members stay silent
@@ -141,7 +143,7 @@ func (m *Metrics) SetCluster(key types.NamespacedName, c plan.Cluster) {
 	m.fitness.set(key, c)
 	ready := 0
 	for _, member := range c.Members {
-		if member.Ready && member.Role == plan.Voter {
+		if member.Ready && member.Role == model.Voter {
 			ready++
 		}
 	}
@@ -150,7 +152,7 @@ func (m *Metrics) SetCluster(key types.NamespacedName, c plan.Cluster) {
 		m.members.WithLabelValues(valuesOf(key, state)...).Set(float64(n))
 	}
 	m.available.WithLabelValues(valuesOf(key)...).Set(oneIf(plan.Available(c).Holds))
-	switch spare := plan.SpareReady(c); {
+	switch spare := lifecycle.SpareReady(c); {
 	case spare.Holds:
 		m.spare.WithLabelValues(valuesOf(key)...).Set(1)
 	case spare.Reason != "":
@@ -218,8 +220,8 @@ func (m *Metrics) Forget(key types.NamespacedName) {
 	m.members.DeletePartialMatch(of)
 	m.available.DeletePartialMatch(of)
 	m.spare.DeletePartialMatch(of)
-	m.setStandby(key, plan.Standby{})
-	m.fitness.set(key, plan.Cluster{})
+	m.setStandby(key, model.Standby{})
+	m.fitness.set(key, model.Cluster{})
 	m.ForgetTwoPrimaries(key)
 	m.failed.DeletePartialMatch(of)
 	m.risks.DeletePartialMatch(of)

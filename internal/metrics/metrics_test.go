@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/internal/metrics"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 var (
@@ -21,12 +21,12 @@ var (
 )
 
 // degradedCluster has a ready voter, a healthy one that is not ready, a broken one, and a learner.
-func degradedCluster() plan.Cluster {
-	return plan.Cluster{Want: 3, ClusterID: 1, Members: []plan.Member{
-		{Name: "x", Role: plan.Voter, Health: plan.Serves, Ready: true},
-		{Name: "y", Role: plan.Voter, Health: plan.Serves},
-		{Name: "z", Role: plan.Voter, Damage: plan.DataUnusable},
-		{Name: "l", Role: plan.Learner, Health: plan.Serves, Ready: true},
+func degradedCluster() model.Cluster {
+	return model.Cluster{Want: 3, ClusterID: 1, Members: []model.Member{
+		{Name: "x", Role: model.Voter, Health: model.Serves, Ready: true},
+		{Name: "y", Role: model.Voter, Health: model.Serves},
+		{Name: "z", Role: model.Voter, Damage: model.DataUnusable},
+		{Name: "l", Role: model.Learner, Health: model.Serves, Ready: true},
 	}}
 }
 
@@ -74,7 +74,7 @@ func TestADeletedClusterLeavesNoGauges(t *testing.T) {
 	m.SetCluster(demo, degradedCluster())
 	m.SetRollout(demo, 3, true)
 	m.SetRisk(demo, "NoBackup", true)
-	m.SetCluster(other, plan.Cluster{})
+	m.SetCluster(other, model.Cluster{})
 	m.Forget(demo)
 	if n, err := testutil.GatherAndCount(r); err != nil || n != 5 {
 		t.Errorf("want only the 5 series of the other cluster, got %d (%v)", n, err)
@@ -140,18 +140,18 @@ func TestSpareHasASeriesOnlyWhileItIsWanted(t *testing.T) {
 	const name = "etcd_operator_cluster_spare_ready"
 	const series = "# HELP " + name + " 1 if the spare of a cluster could replace a lost voter at once, else 0. " +
 		"Absent unless the spec asks for one.\n# TYPE " + name + " gauge\n" + name + `{cluster="demo",etcd_cluster="demo",namespace="a"} `
-	ready := plan.Member{Role: plan.Learner, Health: plan.Serves}
+	ready := model.Member{Role: model.Learner, Health: model.Serves}
 	ready.CaughtUp, ready.Recorded, ready.VolumeMarked = true, true, true
 	r := prometheus.NewPedanticRegistry()
 	m := metrics.New(r)
-	check := func(spare plan.Spare, want string) {
+	check := func(spare model.Spare, want string) {
 		t.Helper()
-		m.SetCluster(demo, plan.Cluster{Want: 3, Spare: spare})
+		m.SetCluster(demo, model.Cluster{Want: 3, Spare: spare})
 		if err := testutil.GatherAndCompare(r, strings.NewReader(want), name); err != nil {
 			t.Error(err)
 		}
 	}
-	check(plan.Spare{Wanted: true}, series+"0\n")
-	check(plan.Spare{Wanted: true, Members: []plan.Member{ready}}, series+"1\n")
-	check(plan.Spare{}, "")
+	check(model.Spare{Wanted: true}, series+"0\n")
+	check(model.Spare{Wanted: true, Members: []model.Member{ready}}, series+"1\n")
+	check(model.Spare{}, "")
 }

@@ -4,7 +4,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // standbys are the gauges of standbys, and of promoted standbys.
@@ -24,14 +25,14 @@ func newStandbys(r prometheus.Registerer) standbys {
 	}
 }
 
-func (m *Metrics) setStandby(key types.NamespacedName, s plan.Standby) {
+func (m *Metrics) setStandby(key types.NamespacedName, s model.Standby) {
 	if !s.Wanted {
 		m.standbys.lag.DeleteLabelValues(valuesOf(key)...)
 		m.standbys.unfit.DeleteLabelValues(valuesOf(key)...)
 		return
 	}
 	m.standbys.lag.WithLabelValues(valuesOf(key)...).Set(s.Lag.Seconds())
-	m.standbys.unfit.WithLabelValues(valuesOf(key)...).Set(oneIf(s.UnfitReason() != ""))
+	m.standbys.unfit.WithLabelValues(valuesOf(key)...).Set(oneIf(bootstrap.StandbyUnfitReason(s) != ""))
 }
 
 // SetTwoPrimaries sets whether the former primary of a promoted cluster is still active.

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -44,28 +44,28 @@ func (s *State) isDefragRequested() bool {
 }
 
 // ReadActivities reads whether a snapshot of the cluster is running. A normal observation reads that only while the planner needs it.
-func ReadActivities(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster) (plan.Activities, error) {
+func ReadActivities(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster) (model.Activities, error) {
 	s := &State{Cluster: c}
 	err := s.listSnapshots(ctx, from)
 	return s.buildActivities(), err
 }
 
-func (s *State) buildActivities() plan.Activities {
+func (s *State) buildActivities() model.Activities {
 	if !s.snapshotsRead {
-		return plan.Activities{SnapshotRunning: plan.Unknown}
+		return model.Activities{SnapshotRunning: model.Unknown}
 	}
 	for _, o := range s.snapshots {
 		if o.Status.Phase == v1alpha2.SnapshotStarted {
-			return plan.Activities{SnapshotRunning: plan.Yes, Snapshot: o.Name}
+			return model.Activities{SnapshotRunning: model.Yes, Snapshot: o.Name}
 		}
 	}
-	return plan.Activities{SnapshotRunning: plan.No}
+	return model.Activities{SnapshotRunning: model.No}
 }
 
 // isEvicted reports whether the API server has allowed an eviction of m's Pod, and the PodDisruptionBudget still lists it as pending. An
 // entry that is older than the Pod concerns the previous Pod of that name.
 func (s *State) isEvicted(m *Member) bool {
-	budget, ok := s.Objects[plan.DisruptionBudget].(*policyv1.PodDisruptionBudget)
+	budget, ok := s.Objects[model.DisruptionBudget].(*policyv1.PodDisruptionBudget)
 	if !ok || budget == nil {
 		return false
 	}
@@ -73,8 +73,8 @@ func (s *State) isEvicted(m *Member) bool {
 	return listed && !at.Before(&m.Pod.CreationTimestamp)
 }
 
-func buildDefragmentation(m *Member, now time.Time) plan.Defragmentation {
-	d := plan.Defragmentation{Requested: m.defragRequested}
+func buildDefragmentation(m *Member, now time.Time) model.Defragmentation {
+	d := model.Defragmentation{Requested: m.defragRequested}
 	if last := m.Object.Status.Defragmentation; last != nil && last.StartedAt != nil && last.FinishedAt == nil {
 		d.Running = true
 		d.Since = timeSince(last.StartedAt.Time, now)

@@ -18,7 +18,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -79,7 +79,7 @@ func TestClusterIsObservedWithoutTheRightToReadEtcdDefrags(t *testing.T) {
 
 func TestSnapshotsThatWereNotReadMayBeRunning(t *testing.T) {
 	s := healthyState()
-	for read, want := range map[bool]plan.Tristate{false: plan.Unknown, true: plan.No} {
+	for read, want := range map[bool]model.Tristate{false: model.Unknown, true: model.No} {
 		s.snapshotsRead = read
 		if got := BuildCluster(s, noon).Activities.SnapshotRunning; got != want {
 			t.Errorf("read: %t; got %v, want %v", read, got, want)
@@ -92,8 +92,10 @@ func TestAnEvictionEndsWithItsPod(t *testing.T) {
 	s, budget := healthyState(), &policyv1.PodDisruptionBudget{}
 	m := s.Members[0]
 	budget.Status.DisruptedPods = map[string]metav1.Time{m.Object.Name: {Time: noon}}
-	s.Objects = map[plan.ObjectKind]client.Object{plan.DisruptionBudget: budget}
-	for created, want := range map[time.Duration]plan.Presence{-time.Hour: plan.PodEvicted, 0: plan.PodEvicted, time.Second: plan.PodPresent} {
+	s.Objects = map[model.ObjectKind]client.Object{model.DisruptionBudget: budget}
+	for created, want := range map[time.Duration]model.Presence{
+		-time.Hour: model.PodEvicted, 0: model.PodEvicted, time.Second: model.PodPresent,
+	} {
 		m.Pod.CreationTimestamp.Time = noon.Add(created)
 		if got := s.presenceOf(m); got != want {
 			t.Errorf("a Pod from %s after the eviction: got %v, want %v", created, got, want)

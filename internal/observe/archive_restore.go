@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -25,7 +25,7 @@ func (ro *RecoveryObserver) addArchive(at v1alpha2.SnapshotLocation, until v1alp
 	if slices.ContainsFunc(ro.Sources, func(r *RecoverySource) bool { return r.Name == name }) {
 		name = ArchiveNameWithHost(at)
 	}
-	return ro.addSource(name, plan.InArchive, &v1alpha2.MemberRestore{Source: at, Until: &until})
+	return ro.addSource(name, model.InArchive, &v1alpha2.MemberRestore{Source: at, Until: &until})
 }
 
 // ArchiveNameWithHost returns a name that tells an archive from one with the same URI in another object store.

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -30,7 +30,7 @@ func (s *State) listArchivePods(ctx context.Context, from client.Reader) error {
 
 // buildArchiving reads the annotations that the archive controller has put on the archiver Pods. See resource.ArchiveNotes for Sealed and
 // Synced.
-func (s *State) buildArchiving(now time.Time) (a plan.Archiving) {
+func (s *State) buildArchiving(now time.Time) (a model.Archiving) {
 	request := resource.SyncRequest(s.Cluster)
 	for i := range s.archivePods {
 		switch pod := &s.archivePods[i]; {

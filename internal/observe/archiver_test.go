@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -18,12 +18,12 @@ func TestPauseWaitsForARunningArchiverFromTheChangeOfTheSpecOn(t *testing.T) {
 		phase    corev1.PodPhase
 		synced   string
 		observed int64
-		want     plan.Archiving
+		want     model.Archiving
 	}{
-		"the pause is new":              {corev1.PodRunning, "", 3, plan.Archiving{Unsynced: true}},
-		"it has met an earlier request": {corev1.PodRunning, "pause-2", 4, plan.Archiving{Unsynced: true, Waited: time.Hour}},
-		"it has met this request":       {corev1.PodRunning, "pause-4", 4, plan.Archiving{}},
-		"it does not run":               {corev1.PodPending, "", 4, plan.Archiving{Down: true}},
+		"the pause is new":              {corev1.PodRunning, "", 3, model.Archiving{Unsynced: true}},
+		"it has met an earlier request": {corev1.PodRunning, "pause-2", 4, model.Archiving{Unsynced: true, Waited: time.Hour}},
+		"it has met this request":       {corev1.PodRunning, "pause-4", 4, model.Archiving{}},
+		"it does not run":               {corev1.PodPending, "", 4, model.Archiving{Down: true}},
 	} {
 		named := metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "1", Generation: 4}
 		s := &State{Cluster: &v1alpha2.EtcdCluster{ObjectMeta: named}}

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -33,15 +33,15 @@ func (s *State) readPreviousSchedules(ctx context.Context, from client.Reader) e
 }
 
 // buildOrigin collects the signs that a previous cluster of this name had data, and the user's choice of initial data.
-func (s *State) buildOrigin() plan.PreviousClusterSigns {
+func (s *State) buildOrigin() model.PreviousClusterSigns {
 	c := s.Cluster
-	o := plan.PreviousClusterSigns{
+	o := model.PreviousClusterSigns{
 		Namespace: c.Namespace, Name: c.Name, UID: string(c.UID),
 		Copied: resource.IsCopiedCluster(c), RetainedVolumes: s.RetainedVolumeNames(), ChosenVolumes: s.chosenVolumes(),
 		Choice: c.Annotations[v1alpha2.AnnotationStartWith], Bootstrap: bootstrapKind(c),
 	}
 	if chosen := resource.InitialDataOf(c); chosen != nil { // normalize the choice: it may be JSON, or be recorded only in the status
-		o.Choice = plan.InitialDataChoice(o.UID, chosen.Restore != nil)
+		o.Choice = model.InitialDataChoice(o.UID, chosen.Restore != nil)
 	}
 	if resource.HasBootstrapStarted(c) {
 		o.RestoredVolumes = s.restoredVolumes()
@@ -51,7 +51,7 @@ func (s *State) buildOrigin() plan.PreviousClusterSigns {
 		return o
 	}
 	for _, v := range resource.GroupByCluster(s.RetainedVolumes) {
-		o.PreviousClusters = append(o.PreviousClusters, plan.PreviousCluster{
+		o.PreviousClusters = append(o.PreviousClusters, model.PreviousCluster{
 			Created: v.Created.UTC().Format(time.RFC3339), Volumes: v.Newest, OfLastMembers: v.OfLastMembers,
 		})
 	}
@@ -113,14 +113,14 @@ func (s *State) restoredVolumes() []string {
 }
 
 // bootstrapKind classifies spec.bootstrap: none, a standby, the latest point of an archive, or fixed data such as one snapshot.
-func bootstrapKind(c *v1alpha2.EtcdCluster) plan.BootstrapKind {
+func bootstrapKind(c *v1alpha2.EtcdCluster) model.BootstrapKind {
 	switch from := resource.BootstrapOf(c); {
 	case from == nil:
-		return plan.BootstrapNothing
+		return model.BootstrapNothing
 	case c.Spec.Standby:
-		return plan.BootstrapStandby
+		return model.BootstrapStandby
 	case from.Until != nil && *from.Until == v1alpha2.ArchiveTarget{}: // an empty target means the latest point
-		return plan.BootstrapArchiveEnd
+		return model.BootstrapArchiveEnd
 	}
-	return plan.BootstrapPointInTime
+	return model.BootstrapPointInTime
 }

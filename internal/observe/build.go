@@ -14,12 +14,13 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // BuildCluster turns the observed state into the planner's input. It does no I/O, and does not change s.
-func BuildCluster(s *State, now time.Time) plan.Cluster {
+func BuildCluster(s *State, now time.Time) model.Cluster {
 	c := plan.Assess(s.buildFacts(now))
 	s.setObjects(&c)
 	return c
@@ -105,13 +106,13 @@ func (s *State) setReported(c *plan.Facts, now time.Time) {
 	}
 }
 
-func (s *State) setObjects(c *plan.Cluster) {
-	for _, kind := range []plan.ObjectKind{plan.HeadlessService, plan.DisruptionBudget, plan.ClientService} {
+func (s *State) setObjects(c *model.Cluster) {
+	for _, kind := range []model.ObjectKind{model.HeadlessService, model.DisruptionBudget, model.ClientService} {
 		if taken := s.NameConflicts[kind]; taken != "" {
 			c.NameConflicts = append(c.NameConflicts, taken)
 			continue
 		}
-		object := plan.Object{Kind: kind}
+		object := model.Object{Kind: kind}
 		if o := s.Objects[kind]; o != nil {
 			desired := s.Desired(kind, *c)
 			object.Exists = true
@@ -126,7 +127,7 @@ func (s *State) setObjects(c *plan.Cluster) {
 
 // remainingCopies returns the Pods and EtcdMembers that were recreated from a backup or an export. It skips terminating ones,
 // because a node that is down, or a finalizer, may delay their deletion indefinitely.
-func (s *State) remainingCopies() (copies []plan.Copy) {
+func (s *State) remainingCopies() (copies []model.Copy) {
 	for _, o := range s.Copies {
 		if o.GetDeletionTimestamp() == nil {
 			copies = append(copies, copyOf(o))
@@ -136,30 +137,30 @@ func (s *State) remainingCopies() (copies []plan.Copy) {
 }
 
 // copyOf names a copied Pod or EtcdMember.
-func copyOf(o client.Object) plan.Copy {
+func copyOf(o client.Object) model.Copy {
 	if _, ok := o.(*corev1.Pod); ok {
-		return plan.Copy{Kind: "Pod", Name: o.GetName()}
+		return model.Copy{Kind: "Pod", Name: o.GetName()}
 	}
-	return plan.Copy{Kind: "EtcdMember", Name: o.GetName()}
+	return model.Copy{Kind: "EtcdMember", Name: o.GetName()}
 }
 
 // FindCopy returns the Pod or EtcdMember in s.Copies that a step of the planner names. It panics if there is none.
-func (s *State) FindCopy(named plan.Copy) client.Object {
+func (s *State) FindCopy(named model.Copy) client.Object {
 	return s.Copies[slices.IndexFunc(s.Copies, func(o client.Object) bool { return copyOf(o) == named })]
 }
 
 // rolloutChoice asks plan which parts of the spec may be rolled out now. It asks twice, because the version and the startup check depend
 // on each other: a refused version is not checked, and an unchecked one is not rolled out.
-func (s *State) rolloutChoice(facts plan.Facts, now time.Time) (plan.RolloutChoice, plan.StartupCheck) {
+func (s *State) rolloutChoice(facts plan.Facts, now time.Time) (model.RolloutChoice, model.StartupCheck) {
 	if s.isMinorChanging() { // plan needs the members' health, so build them with the spec as a provisional target
-		rollout := s.Rollout(plan.RolloutChoice{})
+		rollout := s.Rollout(model.RolloutChoice{})
 		for _, m := range s.Members {
 			facts.Members = append(facts.Members, s.buildMember(rollout, templates{target: s.Cluster}, m, now))
 		}
 	}
-	provisional := plan.RolloutChoice{Version: facts.RolloutTarget()}
+	provisional := model.RolloutChoice{Version: facts.RolloutTarget()}
 	facts.StartupCheck = s.Rollout(provisional).buildStartupCheck(now)
-	return plan.RolloutChoice{Version: facts.RolloutTarget(), SkipsStartupCheck: facts.SkipsStartupCheck()}, facts.StartupCheck
+	return model.RolloutChoice{Version: facts.RolloutTarget(), SkipsStartupCheck: facts.SkipsStartupCheck()}, facts.StartupCheck
 }
 
 // lacksMutualTrust reports whether members do not accept each other's certificates. It ignores members that reject only
@@ -214,7 +215,7 @@ func NextPeerURL(cluster *v1alpha2.EtcdCluster, m *Member) string {
 	return m.Object.Spec.PeerURL
 }
 
-func (s *State) unknownMembers() (out []plan.UnknownMember) {
+func (s *State) unknownMembers() (out []model.UnknownMember) {
 	if s.MemberList == nil {
 		return nil
 	}
@@ -225,7 +226,7 @@ func (s *State) unknownMembers() (out []plan.UnknownMember) {
 		}
 		url := strings.Join(e.PeerURLs, ",")
 		name := s.memberWithPeerURL(url)
-		out = append(out, plan.UnknownMember{
+		out = append(out, model.UnknownMember{
 			ID: e.ID, Name: e.Name, PeerURL: url, Member: name, Learner: e.Learner, Remains: s.hasPodOrPVC(name),
 			External: resource.IsJoinGivenUp(s.Cluster) && externalRecord(s.Cluster, e).PeerURL != "",
 		})

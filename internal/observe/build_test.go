@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -108,13 +109,13 @@ func TestOnlyAnswersOfRecordedMemberCount(t *testing.T) {
 func TestRolesComeFromRecordsWithoutMemberList(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*v1alpha2.EtcdMember)
-		want   plan.Role
+		want   model.Role
 	}{
-		"a recorded voter is a voter":  {func(*v1alpha2.EtcdMember) {}, plan.Voter},
-		"an initial member is a voter": {func(m *v1alpha2.EtcdMember) { m.Status = v1alpha2.EtcdMemberStatus{} }, plan.Voter},
+		"a recorded voter is a voter":  {func(*v1alpha2.EtcdMember) {}, model.Voter},
+		"an initial member is a voter": {func(m *v1alpha2.EtcdMember) { m.Status = v1alpha2.EtcdMemberStatus{} }, model.Voter},
 		"a joining member that never voted is unlisted": {func(m *v1alpha2.EtcdMember) {
 			m.Spec.Bootstrap, m.Status.IsVoter = false, false
-		}, plan.Unlisted},
+		}, model.Unlisted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := healthyState()
@@ -231,9 +232,9 @@ func TestOverdueTimeCountsFromTheDeletionOfThePodOrElseOfTheVolume(t *testing.T)
 
 func TestAServiceWhoseNameIsTakenIsAConflictAndNotMissing(t *testing.T) {
 	s := healthyState()
-	s.NameConflicts = map[plan.ObjectKind]string{plan.ClientService: "Service demo-client"}
+	s.NameConflicts = map[model.ObjectKind]string{model.ClientService: "Service demo-client"}
 	c := BuildCluster(s, noon)
-	if !slices.Equal(c.NameConflicts, []string{"Service demo-client"}) || c.Lacks(plan.ClientService) || !c.Lacks(plan.HeadlessService) {
+	if !slices.Equal(c.NameConflicts, []string{"Service demo-client"}) || c.Lacks(model.ClientService) || !c.Lacks(model.HeadlessService) {
 		t.Errorf("the conflicts are %v, the objects %v", c.NameConflicts, c.Objects)
 	}
 }
@@ -241,12 +242,13 @@ func TestAServiceWhoseNameIsTakenIsAConflictAndNotMissing(t *testing.T) {
 // Before 3.5.19 etcd reports a learner as ready. If the budget ignored it, a drain could evict one voter too many.
 func TestDisruptionBudgetCountsReadyLearners(t *testing.T) {
 	s := healthyState()
-	before := s.Desired(plan.DisruptionBudget, plan.Cluster{}).(*policyv1.PodDisruptionBudget).Spec.MinAvailable.IntValue()
+	before := s.Desired(model.DisruptionBudget, model.Cluster{}).(*policyv1.PodDisruptionBudget).Spec.MinAvailable.IntValue()
 	s.Members = append(s.Members, &Member{
 		Object: s.Members[0].Object, Entry: &etcd.Member{ID: 9, Learner: true},
 		Pod: &corev1.Pod{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}}},
 	})
-	if now := s.Desired(plan.DisruptionBudget, plan.Cluster{}).(*policyv1.PodDisruptionBudget).Spec.MinAvailable.IntValue(); now != before+1 {
+	if now := s.Desired(model.DisruptionBudget, model.Cluster{}).(*policyv1.PodDisruptionBudget).Spec.MinAvailable.IntValue(); now != before+
+		1 {
 		t.Errorf("the budget keeps %d Pods, and %d with the learner", before, now)
 	}
 }
@@ -259,7 +261,7 @@ func TestBuildClusterDoesNotChangeTheState(t *testing.T) {
 			s.Cluster.Spec.Version = "3.6.14"
 		},
 		"during a downgrade": func(s *State) { s.Members[0].Probe.Status.Downgrade = "3.5" },
-		"during a recovery":  func(s *State) { s.Recovery().addSource("data-a", plan.OnVolume, nil).inspectionPod = &corev1.Pod{} },
+		"during a recovery":  func(s *State) { s.Recovery().addSource("data-a", model.OnVolume, nil).inspectionPod = &corev1.Pod{} },
 	} {
 		s, want := healthyState(), healthyState()
 		change(s)
@@ -272,9 +274,9 @@ func TestBuildClusterDoesNotChangeTheState(t *testing.T) {
 }
 
 // specRollout returns the observer for a rollout that plan does not restrict.
-func specRollout(s *State) *RolloutObserver { return s.Rollout(plan.RolloutChoice{}) }
+func specRollout(s *State) *RolloutObserver { return s.Rollout(model.RolloutChoice{}) }
 
-func observeMember(s *State, m *Member) plan.Member {
+func observeMember(s *State, m *Member) model.Member {
 	rollout := specRollout(s)
 	return s.buildMember(rollout, rollout.templatesFor(rollout.Target()), m, noon)
 }
@@ -283,7 +285,7 @@ func TestARevertedServiceNamesTheFieldAndTheWayToChangeIt(t *testing.T) {
 	s := healthyState()
 	edited := resource.ClientService(s.Cluster)
 	edited.Spec.Type = corev1.ServiceTypeNodePort
-	s.Objects = map[plan.ObjectKind]client.Object{plan.ClientService: edited}
+	s.Objects = map[model.ObjectKind]client.Object{model.ClientService: edited}
 	c := BuildCluster(s, noon)
 	c.Objects = c.Objects[len(c.Objects)-1:]
 	if got := plan.Next(c).Message; !strings.Contains(got, "spec.type") || !strings.Contains(got, "spec.clientService") {
@@ -298,7 +300,7 @@ func TestTranslatedOptionsThatAMemberHasNeedNoStartupCheck(t *testing.T) {
 	s.Cluster.Status.Template = new(resource.Template(s.Cluster))
 	s.Cluster.Spec.ExtraArgs = map[string]string{"log-level": "debug"}
 	s.Members[0].Object.Spec = resource.Member(s.Cluster, resource.MemberIntent{Ordinal: 1}).Spec
-	if s.Rollout(plan.RolloutChoice{}).needsStartupCheck() {
+	if s.Rollout(model.RolloutChoice{}).needsStartupCheck() {
 		t.Error("the check would be repeated")
 	}
 }

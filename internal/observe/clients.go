@@ -6,14 +6,14 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // buildClients returns whether m is excluded from the client Service, and whether it was restarted to disconnect its clients.
-func (s *State) buildClients(m *Member, now time.Time) (c plan.ClientTraffic) {
+func (s *State) buildClients(m *Member, now time.Time) (c model.ClientTraffic) {
 	if without := m.Object.Spec.WithoutClients; without != nil {
-		service, _ := s.Objects[plan.ClientService].(*corev1.Service)
+		service, _ := s.Objects[model.ClientService].(*corev1.Service)
 		c.WithheldReason = without.Reason
 		c.WithheldFor = timeSince(without.Since.Time, now)
 		c.OutOfService = service != nil && m.Pod != nil && !resource.Selects(service, m.Pod)

@@ -14,8 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/compaction"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -90,7 +91,7 @@ func (o *Observer) trackCompactions(ctx context.Context, from client.Reader, s *
 func (s *State) hasCompactionsToTrack() bool {
 	isFullyManaged := s.Cluster.Status.ClusterID != "" && !resource.IsJoining(s.Cluster) && !s.isAdoptingLegacy
 	return isFullyManaged && s.MemberList != nil && slices.ContainsFunc(s.Members, func(m *Member) bool {
-		return m.Probe.Status != nil && plan.IsWorthTracking(m.Probe.Status.DBSizeInUse, quotaOf(m))
+		return m.Probe.Status != nil && space.IsWorthTracking(m.Probe.Status.DBSizeInUse, quotaOf(m))
 	})
 }
 
@@ -102,7 +103,7 @@ func (s *State) compactionRound(listed []*Member, now time.Time) compaction.Roun
 		HasFullHashing: ptr.Deref(options.CorruptCheckTime, metav1.Duration{}).Duration > 0,
 	}
 	for _, m := range listed {
-		var p plan.Member
+		var p model.Member
 		s.setTimes(m, &p, now)
 		st := m.Probe.Status
 		round.Members = append(round.Members, compaction.Member{Name: m.Object.Name, Leads: m == s.Leader(), Responds: st != nil, UpFor: p.UpFor})

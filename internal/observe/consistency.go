@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 const (
@@ -33,7 +33,7 @@ type voter struct {
 }
 
 // listVoters returns the voters in etcd's member list, including those without an EtcdMember.
-func listVoters(s *State, observed plan.Cluster) []voter {
+func listVoters(s *State, observed model.Cluster) []voter {
 	var voters []voter
 	for i := range s.MemberList.Members {
 		entry := &s.MemberList.Members[i]
@@ -63,7 +63,7 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 }
 
 // CompareData compares the data of all voters in etcd's member list, which must be known. A long comparison calls progress.
-func (s *State) CompareData(ctx context.Context, observed plan.Cluster, progress func(keys, total int64)) consistency.Result {
+func (s *State) CompareData(ctx context.Context, observed model.Cluster, progress func(keys, total int64)) consistency.Result {
 	if !s.NeedsPages() {
 		return s.compareHashes(ctx, listVoters(s, observed))
 	}

@@ -8,9 +8,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/inventory"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 )
 
 // BytesInUse returns the largest dbSizeInUse of a member in the status.
@@ -26,7 +27,7 @@ func BytesInUse(c *v1alpha2.EtcdCluster) (most int64) {
 // NeedsPages reports whether the data must be compared page by page, because a member has too much of it for one HashKV call.
 func (s *State) NeedsPages() bool {
 	for answer := range s.probes {
-		if answer.Status != nil && !plan.MayHashAtOnce(answer.Status.DBSizeInUse).Allowed() {
+		if answer.Status != nil && !safety.MayHashAtOnce(answer.Status.DBSizeInUse).Allowed() {
 			return true
 		}
 	}
@@ -53,8 +54,8 @@ func (s *State) OutvotedIDs() (ids []uint64) {
 	return ids
 }
 
-func (s *State) buildConsistency(now time.Time) plan.Consistency {
-	c := plan.Consistency{Pending: IsComparisonPending(s.Cluster, now)}
+func (s *State) buildConsistency(now time.Time) model.Consistency {
+	c := model.Consistency{Pending: IsComparisonPending(s.Cluster, now)}
 	groups, origins := inventory.DisputedGroups(s.Cluster), s.origins()
 	for i := range groups {
 		var names []string

@@ -14,8 +14,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/paging"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -30,7 +31,7 @@ type Scan struct {
 }
 
 // BeginScan prepares a comparison in pages. etcd's member list must be known.
-func (s *State) BeginScan(observed plan.Cluster) *Scan {
+func (s *State) BeginScan(observed model.Cluster) *Scan {
 	voters := listVoters(s, observed)
 	var ids []uint64
 	for _, v := range voters {
@@ -46,7 +47,7 @@ func (s *State) BeginScan(observed plan.Cluster) *Scan {
 }
 
 // ContinueScan compares pages until one fails, or hasTime returns false. It reports whether the scan is complete.
-func (s *State) ContinueScan(ctx context.Context, observed plan.Cluster, scan *Scan, hasTime func() bool) (consistency.Result, bool) {
+func (s *State) ContinueScan(ctx context.Context, observed model.Cluster, scan *Scan, hasTime func() bool) (consistency.Result, bool) {
 	voters := listVoters(s, observed)
 	for !scan.pages.Done {
 		if !hasTime() || !scan.advance(ctx, voters) {
@@ -58,7 +59,7 @@ func (s *State) ContinueScan(ctx context.Context, observed plan.Cluster, scan *S
 		hashes = append(hashes, scan.pages.HashOf(v.id))
 	}
 	outcome := consistency.Compare(hashes, s.origins())
-	if !outcome.Differs() && plan.IsCorruptionUnexplained(observed) {
+	if !outcome.Differs() && lifecycle.IsCorruptionUnexplained(observed) {
 		return s.compareHashes(ctx, voters), true // older revisions may be corrupt, and the alarm blocks writes anyway
 	}
 	return outcome, true

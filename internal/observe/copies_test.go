@@ -14,7 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -61,7 +61,7 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := BuildCluster(s, time.Now())
-	want := []plan.Copy{{Kind: "EtcdMember", Name: "restored"}, {Kind: "EtcdMember", Name: "former"}, {Kind: "Pod", Name: "restored"}}
+	want := []model.Copy{{Kind: "EtcdMember", Name: "restored"}, {Kind: "EtcdMember", Name: "former"}, {Kind: "Pod", Name: "restored"}}
 	if !slices.Equal(c.Copies, want) {
 		t.Errorf("copies: got %v, want %v", c.Copies, want)
 	}
@@ -78,14 +78,14 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 	if len(s.Members) != 1 || s.Members[0].Pod == nil || len(s.Orphans) != 1 {
 		t.Errorf("the cluster has the members %v and the orphans %v", s.Members, s.Orphans)
 	}
-	service := s.Objects[plan.HeadlessService]
-	if service == nil || resource.IsCurrent(s.Desired(plan.HeadlessService, plan.Cluster{}), service) {
+	service := s.Objects[model.HeadlessService]
+	if service == nil || resource.IsCurrent(s.Desired(model.HeadlessService, model.Cluster{}), service) {
 		t.Error("the Service without an owner is not taken over")
 	}
-	if s.Objects[plan.DisruptionBudget] == nil {
+	if s.Objects[model.DisruptionBudget] == nil {
 		t.Error("the budget of the cluster counts as that of a previous one, because of its label")
 	}
-	if named := s.FindCopy(plan.Copy{Kind: "Pod", Name: "restored"}); named.GetUID() != "p1" {
+	if named := s.FindCopy(model.Copy{Kind: "Pod", Name: "restored"}); named.GetUID() != "p1" {
 		t.Errorf("FindCopy returned %v, want the Pod with the UID p1", named)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -167,7 +168,7 @@ func TestLoginThatDoesNotFinishIsNotBlamedOnTheCredentials(t *testing.T) {
 		if got := plan.Available(c); got.Reason != want || strings.Contains(got.Message, "credentials") {
 			t.Errorf("got %+v, want %s", got, want)
 		}
-		if c.RemainsOf(c.Members[0]) != plan.Running {
+		if c.RemainsOf(c.Members[0]) != model.Running {
 			t.Error("the member does not count as running")
 		}
 	}

@@ -3,7 +3,7 @@ package observe
 import (
 	"slices"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -12,7 +12,7 @@ import (
 func (s *State) limitCustomization(allowed bool) {
 	s.allowsCustomization = allowed
 	if reason, message := resource.CustomizationObstacle(s.Cluster, s.Cluster.Spec.Customization, allowed); reason != "" {
-		s.ignored = plan.Condition{Holds: true, Reason: reason, Message: message}
+		s.ignored = model.Condition{Holds: true, Reason: reason, Message: message}
 		resource.RevertCustomization(s.Cluster)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -24,7 +24,7 @@ func TestCustomizationAndSchedulingWaitForAStartupCheck(t *testing.T) {
 		s.Cluster.Spec.Version = s.Cluster.Status.Template.Version
 		s.recordStartupCheck(v1alpha2.RehearsalPassed) // of the former settings
 		change(&s.Cluster.Spec)
-		var choice plan.RolloutChoice
+		var choice model.RolloutChoice
 		restarts := func() []string {
 			return resource.Differences(s.Rollout(choice).Target(), s.Members[0].Object, true).Restart
 		}

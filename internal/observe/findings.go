@@ -15,11 +15,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // setFindings sets the findings about m, which plan.Assess judges, and whether a user has requested its replacement.
-func (s *State) setFindings(m *Member, p *plan.Member, now time.Time) {
+func (s *State) setFindings(m *Member, p *model.Member, now time.Time) {
 	p.Data = s.Marks()[p.Name]
 	p.Findings = new(s.findingsOf(m, p, now))
 	describeProbe(m, p)
@@ -35,7 +36,7 @@ func isNegative(value string) bool {
 }
 
 // describeProbe explains a failed probe. plan uses the explanation only if no failure is known.
-func describeProbe(m *Member, p *plan.Member) {
+func describeProbe(m *Member, p *model.Member) {
 	switch {
 	case p.AccessDenied():
 		p.Findings.ProbeProblem = accessProblem(p)
@@ -54,11 +55,11 @@ func describeProbe(m *Member, p *plan.Member) {
 	}
 }
 
-func accessProblem(p *plan.Member) string {
+func accessProblem(p *model.Member) string {
 	if p.DistrustsOperator() {
 		return errOperatorDistrusted.Error()
 	}
-	if p.Access == plan.AuthTimedOut {
+	if p.Access == model.AuthTimedOut {
 		return "authentication timed out: the member is overloaded, or has no quorum"
 	}
 	return "it rejects the operator's credentials"
@@ -78,10 +79,10 @@ func probeFailure(m *Member) string {
 }
 
 // isUnresponsive reports whether a member neither responded nor rejected the operator's credentials.
-func isUnresponsive(p *plan.Member) bool { return !p.Responded() && !p.AccessDenied() }
+func isUnresponsive(p *model.Member) bool { return !p.Responded() && !p.AccessDenied() }
 
 // findingsOf collects the evidence against m.
-func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.Findings) {
+func (s *State) findingsOf(m *Member, p *model.Member, now time.Time) (all model.Findings) {
 	all.Comparison = s.comparisonFinding(p)
 	if m.Object.Status.Failure != nil {
 		all.Record = s.recordedFinding(m, now)
@@ -95,7 +96,7 @@ func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.F
 		all.Volume.Message = "etcd lists it as a voter that has run, but no volume is known to hold its data"
 	}
 	if m.UnheardByLeader && isRunning(m.Pod) {
-		all.Leader = plan.Finding{
+		all.Leader = model.Finding{
 			Reason: v1alpha2.FailureUnreachable, Message: "neither the operator nor the leader can reach it",
 			Unheard: true, NodeLossGrace: resource.NodeLossGracePeriod(s.Cluster),
 			// Count at most the time since etcd started: the member may just have left a node that was down.
@@ -106,7 +107,7 @@ func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.F
 		}
 	}
 	if p.Stuck != "" && !p.Healthy() {
-		all.Rounds = plan.Finding{Reason: v1alpha2.FailureNotServing, Message: p.Stuck.Explain()} // from the measurement rounds
+		all.Rounds = model.Finding{Reason: v1alpha2.FailureNotServing, Message: p.Stuck.Explain()} // from the measurement rounds
 	}
 	return all
 }
@@ -124,17 +125,17 @@ func lacksCapacity(f *v1alpha2.MemberFailure) bool {
 
 // isUnrecordedVoter reports whether only etcd's member list says that m votes. This happens when a user applies a
 // saved EtcdMember without its volume, or when a member's status and volume are lost together.
-func (s *State) isUnrecordedVoter(m *Member, p *plan.Member) bool {
-	votes := s.Cluster.Status.ClusterID != "" && p.Role == plan.Voter && m.Entry != nil && !p.NeverServed
+func (s *State) isUnrecordedVoter(m *Member, p *model.Member) bool {
+	votes := s.Cluster.Status.ClusterID != "" && p.Role == model.Voter && m.Entry != nil && !p.NeverServed
 	return votes && m.Pod == nil && !p.StartGranted && !p.Recorded &&
 		!resource.IsRecreated(m.Object) && (m.PVC == nil || m.PVC.Annotations[v1alpha2.AnnotationMemberID] == "")
 }
 
 // recordedFinding returns the failure that the member controller recorded.
-func (s *State) recordedFinding(m *Member, now time.Time) plan.Finding {
+func (s *State) recordedFinding(m *Member, now time.Time) model.Finding {
 	failure := m.Object.Status.Failure
 	hasNoProcess := m.Pod == nil || m.Pod.Spec.NodeName == "" // so the leader cannot hear it
-	f := plan.Finding{
+	f := model.Finding{
 		Reason: failure.Reason, Message: failure.Message, Times: int(failure.Times), Conclusive: failure.Proven,
 		LacksRoom: lacksCapacity(failure),
 		Unheard:   m.UnheardByLeader || hasNoProcess, NodeLossGrace: resource.NodeLossGracePeriod(s.Cluster),
@@ -156,11 +157,11 @@ func (s *State) unheardFor(m *Member, now time.Time) time.Duration {
 }
 
 // comparisonFinding reports a voter that a majority has outvoted, and a learner with wrong data, which no comparison can clear.
-func (s *State) comparisonFinding(p *plan.Member) plan.Finding {
-	if p.Data.Trust != copies.Outvoted && (!p.Data.IsWrong() || p.Role != plan.Learner) {
-		return plan.Finding{}
+func (s *State) comparisonFinding(p *model.Member) model.Finding {
+	if p.Data.Trust != copies.Outvoted && (!p.Data.IsWrong() || p.Role != model.Learner) {
+		return model.Finding{}
 	}
-	f := plan.Finding{Reason: v1alpha2.FailureDataDiverged, Message: p.Data.Explain()}
+	f := model.Finding{Reason: v1alpha2.FailureDataDiverged, Message: p.Data.Explain()}
 	if check := s.Cluster.Status.Consistency; check != nil && slices.Contains(check.Diverged, FormatID(p.ID)) {
 		f.Message = check.Message
 	}
@@ -196,7 +197,7 @@ func (s *State) dataAgrees() bool {
 
 // setNodeAndVolume sets where m runs, whether its node is off, whether a quota prevents its volume, and whether its volume is annotated
 // with a member ID.
-func (s *State) setNodeAndVolume(m *Member, p *plan.Member) {
+func (s *State) setNodeAndVolume(m *Member, p *model.Member) {
 	s.setPlacement(m, p)
 	f := m.Object.Status.Failure
 	p.NodeOff = f != nil && f.NodeOff
@@ -226,7 +227,7 @@ func (s *State) setVolumes(c *plan.Facts, now time.Time) {
 	for _, pvc := range s.Orphans {
 		name := pvc.Labels[v1alpha2.LabelMember]
 		if pvc.DeletionTimestamp == nil && s.isMemberName(name, pvc) {
-			c.Orphans = append(c.Orphans, plan.Orphan{
+			c.Orphans = append(c.Orphans, model.Orphan{
 				Volume: pvc.Name, Member: name, Voter: pvc.Annotations[v1alpha2.AnnotationMemberID] != "",
 			})
 		}
@@ -241,7 +242,7 @@ func (s *State) setVolumes(c *plan.Facts, now time.Time) {
 	for _, pvc := range s.SetAside {
 		kept := pvc.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideScaledDown || resource.IsCopy(pvc)
 		if pvc.DeletionTimestamp == nil && !kept {
-			c.SetAside = append(c.SetAside, plan.SetAsideVolume{
+			c.SetAside = append(c.SetAside, model.SetAsideVolume{
 				Volume: pvc.Name, Since: timeSince(resource.SetAsideAt(pvc), now), Empty: pvc.Annotations[v1alpha2.AnnotationEmpty] == "true",
 				ComparedSince: pvc.Annotations[v1alpha2.AnnotationSetAsideAt] != "" && s.dataAgreedSince(resource.SetAsideAt(pvc)) &&
 					s.dataAgrees(),
@@ -265,7 +266,7 @@ func (s *State) setAlarms(c *plan.Facts) {
 		}
 		c.DBSize = max(c.DBSize, answer.Status.DBSize)
 		for _, a := range answer.Status.Alarms {
-			alarm := plan.Alarm{ID: a.MemberID, Corrupt: a.Type == etcd.AlarmCorrupt}
+			alarm := model.Alarm{ID: a.MemberID, Corrupt: a.Type == etcd.AlarmCorrupt}
 			if !slices.Contains(c.Alarms, alarm) {
 				c.Alarms = append(c.Alarms, alarm)
 			}

@@ -11,7 +11,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 )
 
 // withFailure returns a change after which the member does not answer, and its status has a failure of this age and count.
@@ -80,28 +81,28 @@ func requestReplacement(s *State) {
 func TestFailureDecidesAboutReplacement(t *testing.T) {
 	const minute = time.Minute
 	var (
-		replaceForData   = plan.Member{Damage: plan.DataLost, Lost: true}
-		waitForData      = plan.Member{Damage: plan.DataLost, ReplacementCondition: "x"}
-		replaceForOutage = plan.Member{Lost: true, MayBeInfraFault: true}
-		waitForOutage    = plan.Member{MayBeInfraFault: true, ReplacementCondition: "x"}
-		keep             = plan.Member{RecoversItself: true}
+		replaceForData   = model.Member{Damage: model.DataLost, Lost: true}
+		waitForData      = model.Member{Damage: model.DataLost, ReplacementCondition: "x"}
+		replaceForOutage = model.Member{Lost: true, MayBeInfraFault: true}
+		waitForOutage    = model.Member{MayBeInfraFault: true, ReplacementCondition: "x"}
+		keep             = model.Member{RecoversItself: true}
 	)
 	justStarted := func(s *State) {
 		s.Members[0].Pod.Status.ContainerStatuses[0].State.Running.StartedAt = metav1.NewTime(noon.Add(-time.Second))
 	}
 	for name, tc := range map[string]struct {
 		change func(*State)
-		want   plan.Member
+		want   model.Member
 	}{
 		"lost memory: replace at once":    {withFailure("MemoryLost", 0, 0), replaceForData},
 		"lost data: replace at once":      {withFailure("DataLost", 0, 0), replaceForData},
 		"data of others: replace at once": {withFailure("ForeignData", 0, 0), replaceForData},
 		"missing volume: replace at once": {withFailure("VolumeMissing", 0, 0), replaceForData},
 		"deleted volume: replace": {
-			func(s *State) { s.Members[0].PVC.DeletionTimestamp = &metav1.Time{Time: noon} }, plan.Member{Lost: true},
+			func(s *State) { s.Members[0].PVC.DeletionTimestamp = &metav1.Time{Time: noon} }, model.Member{Lost: true},
 		},
 		"unreadable data: never replace": {
-			withFailure("DataUnreadable", 60*minute, 9), plan.Member{Damage: plan.DataUnusable, RecoversItself: true},
+			withFailure("DataUnreadable", 60*minute, 9), model.Member{Damage: model.DataUnusable, RecoversItself: true},
 		},
 		"out of memory: never replace": {withFailure("OutOfMemory", 60*minute, 99), keep},
 		"missing image: never replace": {withFailure("ImageUnavailable", 60*minute, 0), keep},
@@ -121,9 +122,9 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 		},
 		"unreachable for a minute: wait":                {unheardByLeader(silentFor(minute)), waitForOutage},
 		"unreachable for five minutes: replace":         {unheardByLeader(silentFor(5 * minute)), replaceForOutage},
-		"unreachable only for the operator: no failure": {silentFor(60 * minute), plan.Member{}},
+		"unreachable only for the operator: no failure": {silentFor(60 * minute), model.Member{}},
 		"unreachable, but etcd has just started: wait":  {unheardByLeader(allOf(silentFor(60*minute), justStarted)), waitForOutage},
-		"silent while it opens 5 GB: no failure":        {unheardByLeader(allOf(silentFor(12*minute), opening5GB)), plan.Member{}},
+		"silent while it opens 5 GB: no failure":        {unheardByLeader(allOf(silentFor(12*minute), opening5GB)), model.Member{}},
 		"still silent after that: wait":                 {unheardByLeader(allOf(silentFor(15*minute), opening5GB)), waitForOutage},
 		"still silent five minutes later: replace":      {unheardByLeader(allOf(silentFor(18*minute), opening5GB)), replaceForOutage},
 
@@ -136,25 +137,25 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 			allOf(withFailure("DataInconsistent", minute, 2), withDataCheck("Agreed", 0)), replaceForData,
 		},
 		"diverged data, although it serves: replace": {withDataCheck("Diverged", minute, "a1"), replaceForData},
-		"unclear comparison: no failure":             {withDataCheck("Unclear", minute), plan.Member{}},
+		"unclear comparison: no failure":             {withDataCheck("Unclear", minute), model.Member{}},
 
-		"a failure is over when the member answers": {whileServing(withFailure("DataLost", 0, 0)), plan.Member{}},
+		"a failure is over when the member answers": {whileServing(withFailure("DataLost", 0, 0)), model.Member{}},
 		"a refused Pod is reported although it serves": {
-			whileServing(withFailure("PodRefused", minute, 0)), plan.Member{PodRefusedFor: minute, RecoversItself: true},
+			whileServing(withFailure("PodRefused", minute, 0)), model.Member{PodRefusedFor: minute, RecoversItself: true},
 		},
 		"an injected sidecar fails: never replace":  {whileServing(withFailure("SidecarFailing", 60*minute, 99)), keep},
 		"a webhook does not answer: never replace":  {withFailure("WebhookUnavailable", 60*minute, 0), keep},
-		"replacement requested, although it serves": {requestReplacement, plan.Member{ReplacementRequested: true}},
+		"replacement requested, although it serves": {requestReplacement, model.Member{ReplacementRequested: true}},
 		"replacement requested, and the failure is shown": {
 			allOf(withFailure("DiskFull", 0, 1), requestReplacement),
-			plan.Member{ReplacementRequested: true, RecoversItself: true},
+			model.Member{ReplacementRequested: true, RecoversItself: true},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := healthyState()
 			tc.change(s)
 			m := BuildCluster(s, noon).Members[0]
-			got := plan.Member{
+			got := model.Member{
 				Damage: m.Damage, ReplacementRequested: m.ReplacementRequested, PodRefusedFor: m.PodRefusedFor, Lost: m.Lost,
 				MayBeInfraFault: m.MayBeInfraFault, RecoversItself: m.RecoversItself,
 			}
@@ -200,7 +201,7 @@ func TestARecentComparisonThatMissesAVoterIsReportedAsIncomplete(t *testing.T) {
 	withDataCheck("Agreed", 0)(s)
 	s.MemberList.Members = append(s.MemberList.Members, etcd.Member{ID: 0xb1, Name: "demo-b"})
 	got := BuildCluster(s, noon).Versions.Compared
-	if got.Holds || got.Reason != plan.NotCompared || !strings.Contains(got.Message, "the last comparison does not cover all") {
+	if got.Holds || got.Reason != upgrade.NotCompared || !strings.Contains(got.Message, "the last comparison does not cover all") {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -126,7 +126,7 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 		if m.Entry == nil || m.Entry.Learner {
 			continue
 		}
-		var p plan.Member
+		var p model.Member
 		s.setMembership(m, &p)
 		s.setHealth(m, &p)
 		s.setTimes(m, &p, now)
@@ -181,7 +181,7 @@ func RecordedVerdict(m v1alpha2.MemberSummary) fitness.Verdict {
 }
 
 // setFitness sets whether m is slow or stuck, and for how long the status has reported it as stuck.
-func (s *State) setFitness(m *Member, p *plan.Member, now time.Time) {
+func (s *State) setFitness(m *Member, p *model.Member, now time.Time) {
 	p.Verdict = s.fitness.Of(p.Name)
 	if s.lacksMeasurements { // otherwise the rules would never reach the restart or the replacement that the operator plans
 		p.StuckNow = p.Stuck != "" && !p.Healthy() && !p.Down

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -38,7 +38,7 @@ func TestANewReferenceIsRecordedOnlyAfterItsStartupCheck(t *testing.T) {
 		}
 		s.Cluster.Status.Image = s.CheckedImage("etcd")
 		check := specRollout(s).buildStartupCheck(noon)
-		isDue := check.Required && check.Result == plan.StartupUnknown
+		isDue := check.Required && check.Result == model.StartupUnknown
 		if s.Cluster.Status.Image != step.recorded || isDue != step.isCheckDue {
 			t.Fatalf("%+v: the status has %q, and the check is %+v", step, s.Cluster.Status.Image, check)
 		}

@@ -28,6 +28,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/impostor"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
@@ -60,7 +61,7 @@ func (j *impostorJoin) LookupNetIP(ctx context.Context, _, host string) ([]netip
 	return []netip.Addr{netip.MustParseAddr(impostorAddress)}, ctx.Err()
 }
 
-func (j *impostorJoin) look(ctx context.Context, t *testing.T) (*State, plan.Cluster) {
+func (j *impostorJoin) look(ctx context.Context, t *testing.T) (*State, model.Cluster) {
 	t.Helper()
 	pod := &corev1.Pod{Namespace: "shop", Name: "old-0"}
 	pod.Status.PodIP, pod.Status.PodIPs = impostorAddress, []corev1.PodIP{{IP: impostorAddress}}

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/textfile"
@@ -70,8 +71,8 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 	}
 	spec := jo.cluster.Spec.Join
 	record := joinRecord(jo.cluster)
-	c.Join = &plan.Join{
-		Stage: plan.JoinStage(spec.Stage), External: jo.buildExternalMembers(),
+	c.Join = &model.Join{
+		Stage: model.JoinStage(spec.Stage), External: jo.buildExternalMembers(),
 		Version:         jo.cluster.Spec.Version,
 		Quota:           resource.Quota(resource.OptionsOf(jo.cluster), resource.NewVolumeSize(jo.cluster)),
 		SecurePeers:     spec.PeerAutoTLS || resource.IsSecure(resource.DesiredPeerURL(jo.cluster, "")),
@@ -89,13 +90,13 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 		}
 	}
 	check := ptr.Deref(jo.cluster.Status.Consistency, v1alpha2.ConsistencyCheck{})
-	if slices.ContainsFunc(c.Join.External, func(m plan.Member) bool { return slices.Contains(check.Diverged, FormatID(m.ID)) }) {
+	if slices.ContainsFunc(c.Join.External, func(m model.Member) bool { return slices.Contains(check.Diverged, FormatID(m.ID)) }) {
 		c.Join.Divergence = check.Message
 	}
 }
 
 // buildExternalMembers returns the external members in etcd's member list, or the recorded ones while that cannot be read.
-func (jo *JoinObserver) buildExternalMembers() (all []plan.Member) {
+func (jo *JoinObserver) buildExternalMembers() (all []model.Member) {
 	members := jo.external
 	if jo.memberList == nil {
 		for _, m := range resource.ListedExternalMembers(jo.cluster) {
@@ -110,28 +111,28 @@ func (jo *JoinObserver) buildExternalMembers() (all []plan.Member) {
 	return all
 }
 
-func (jo *JoinObserver) buildExternalMember(m externalMember) plan.Member {
+func (jo *JoinObserver) buildExternalMember(m externalMember) model.Member {
 	e := m.entry
 	record := externalRecord(jo.cluster, m.entry)
-	p := plan.Member{Name: cmp.Or(e.Name, record.Name, FormatID(e.ID)), ID: e.ID, Role: plan.Voter,
+	p := model.Member{Name: cmp.Or(e.Name, record.Name, FormatID(e.ID)), ID: e.ID, Role: model.Voter,
 		ListedPeerURL: peerURLOf(e)}
 	if e.Learner {
-		p.Role = plan.Learner
+		p.Role = model.Learner
 	}
 	switch answer := jo.healthyProbeOf(e.ID); {
 	case answer != nil && answer.Status.Learner && !e.Learner:
-		p.Health = plan.Responds
+		p.Health = model.Responds
 	case answer != nil:
-		p.Health = plan.Serves
+		p.Health = model.Serves
 		p.Quota = answer.Status.DBSizeQuota
 	case !jo.queried && record.Healthy:
-		p.Health = plan.Serves
+		p.Health = model.Serves
 	default:
 		p.Down = m.unheard
 		p.Problem = jo.problemOf(e)
 	}
 	if p.Healthy() && jo.leaderID == e.ID {
-		p.Health = plan.Leads
+		p.Health = model.Leads
 	}
 	return p
 }
@@ -154,29 +155,29 @@ func (jo *JoinObserver) problemOf(e *etcd.Member) string {
 var handshakeError = regexp.MustCompile(`(x509|remote error: tls): [^":\\]+`)
 
 // problemAt returns why the probe of a client URL failed. Holds is true if the user has to act.
-func (jo *JoinObserver) problemAt(c *endpointProbe) plan.Condition {
-	rejected := func(message string) plan.Condition {
-		return plan.Condition{Holds: true, Reason: reasons.JoinRejected, Message: c.url + ": " + message}
+func (jo *JoinObserver) problemAt(c *endpointProbe) model.Condition {
+	rejected := func(message string) model.Condition {
+		return model.Condition{Holds: true, Reason: reasons.JoinRejected, Message: c.url + ": " + message}
 	}
 	hasTLS, _ := resource.WantsTLS(jo.cluster, resource.ClientPlane)
 	switch {
 	case errors.Is(c.Err, egress.ErrNotAllowed):
-		return plan.Condition{Holds: true, Reason: reasons.JoinNotAllowed, Message: c.Err.Error()}
+		return model.Condition{Holds: true, Reason: reasons.JoinNotAllowed, Message: c.Err.Error()}
 	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errRebootstrapped), errors.Is(c.Err, etcd.ErrBadResponse):
 		return rejected(c.Err.Error())
 	case errors.Is(c.Err, errNoCertificates) && !hasTLS:
 		return rejected("set spec.tls.client, with the CA of the external members")
 	case c.Client == nil:
-		return plan.Condition{Message: c.Err.Error()}
-	case c.access() == plan.AuthRejected && jo.loginError != nil:
+		return model.Condition{Message: c.Err.Error()}
+	case c.access() == model.AuthRejected && jo.loginError != nil:
 		return rejected(jo.loginError.Error())
-	case c.access() == plan.AuthRejected:
+	case c.access() == model.AuthRejected:
 		return rejected("it rejects the operator: name a Secret with root's current password in spec.auth.rootCredentialsSecretRef" +
 			textfile.Hint("the rejected password", cmp.Or(jo.passwords...)))
 	case handshakeError.MatchString(c.Err.Error()):
 		return rejected(handshakeError.FindString(c.Err.Error()) + ": give spec.tls.client the CA of the external members")
 	}
-	return plan.Condition{Message: c.url + " does not respond to a read" + causeOf(c.Err)}
+	return model.Condition{Message: c.url + " does not respond to a read" + causeOf(c.Err)}
 }
 
 // causeOf names the usual causes of a failed connection, without the parts that change with each attempt.
@@ -204,7 +205,7 @@ func (jo *JoinObserver) ExternalMembers() []v1alpha2.OutsideMember {
 		m.Role = v1alpha2.MemberRoleUnlisted
 		m.Healthy = false
 		m.MayStop = false
-		at := slices.IndexFunc(listed, func(p plan.Member) bool { return p.ListedPeerURL == m.PeerURL })
+		at := slices.IndexFunc(listed, func(p model.Member) bool { return p.ListedPeerURL == m.PeerURL })
 		if at < 0 {
 			continue
 		}
@@ -213,7 +214,7 @@ func (jo *JoinObserver) ExternalMembers() []v1alpha2.OutsideMember {
 		m.MemberID = FormatID(p.ID)
 		m.Role = v1alpha2.MemberRoleVoter
 		m.Healthy = p.Healthy()
-		if p.Role == plan.Learner {
+		if p.Role == model.Learner {
 			m.Role = v1alpha2.MemberRoleLearner
 		}
 		if c := jo.healthyProbeOf(p.ID); c != nil {

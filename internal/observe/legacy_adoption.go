@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -28,16 +28,16 @@ func (s *State) inheritedOwner(o metav1.Object) *Member {
 }
 
 // buildLegacyAdoption describes the progress of adopting a cluster that operator 0.5 created. The status calls it takeOver.
-func (s *State) buildLegacyAdoption(now time.Time) plan.LegacyAdoption {
+func (s *State) buildLegacyAdoption(now time.Time) model.LegacyAdoption {
 	if !s.isAdoptingLegacy {
-		return plan.LegacyAdoption{}
+		return model.LegacyAdoption{}
 	}
-	t := plan.LegacyAdoption{
+	t := model.LegacyAdoption{
 		InProgress: true, Unstarted: s.isLegacyUnstarted(), HasCertificates: resource.HasReachedTLSStage(s.Cluster),
 		Conflict: s.adoptionConflict(),
 	}
 	if record := s.Cluster.Status.TakeOver; record != nil {
-		t.Phase = plan.LegacyAdoptionPhase(record.Phase)
+		t.Phase = model.LegacyAdoptionPhase(record.Phase)
 		t.PhaseFor = timeSince(record.Since.Time, now)
 	}
 	return t
@@ -87,11 +87,11 @@ func (s *State) adoptionConflict() string {
 }
 
 // setInheritance sets how far m, its Pod and its volume are converted from version 0.5 of the operator.
-func (s *State) setInheritance(m *Member, p *plan.Member) {
+func (s *State) setInheritance(m *Member, p *model.Member) {
 	isLabelled := func(o metav1.Object) bool { return o.GetLabels()[v1alpha2.LabelClusterUID] == string(s.Cluster.UID) }
 	p.Inherited = resource.IsInherited(m.Object)
 	if p.Inherited && s.MemberList == nil && len(s.Members) == 1 { // a paused cluster keeps its last voter, even if status.isVoter is unset
-		p.Role = plan.Voter
+		p.Role = model.Voter
 		p.ID = ParseID(m.Object.Status.MemberID)
 	}
 	p.BeingDeleted = p.Inherited && !m.Object.DeletionTimestamp.IsZero()

@@ -8,13 +8,14 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-func (s *State) buildMember(rollout *RolloutObserver, a templates, m *Member, now time.Time) plan.Member {
+func (s *State) buildMember(rollout *RolloutObserver, a templates, m *Member, now time.Time) model.Member {
 	o := m.Object
-	p := plan.Member{
+	p := model.Member{
 		Name:          o.Name,
 		Presence:      s.presenceOf(m),
 		Removal:       removalOf(o),
@@ -49,40 +50,40 @@ func (s *State) buildMember(rollout *RolloutObserver, a templates, m *Member, no
 	return p
 }
 
-func (s *State) presenceOf(m *Member) plan.Presence {
+func (s *State) presenceOf(m *Member) model.Presence {
 	switch {
 	case m.Pod == nil && m.PVC == nil:
-		return plan.PodAndVolumeGone
+		return model.PodAndVolumeGone
 	case m.Pod == nil:
-		return plan.PodStopped
+		return model.PodStopped
 	case m.Pod.DeletionTimestamp != nil:
-		return plan.PodStopping
+		return model.PodStopping
 	case s.isEvicted(m):
-		return plan.PodEvicted
+		return model.PodEvicted
 	}
-	return plan.PodPresent
+	return model.PodPresent
 }
 
-func removalOf(o *v1alpha2.EtcdMember) plan.Removal {
+func removalOf(o *v1alpha2.EtcdMember) model.Removal {
 	switch {
 	case o.Spec.Removal == nil:
-		return plan.NoRemoval
+		return model.NoRemoval
 	case o.Spec.Removal.Confirmed:
-		return plan.RemovalConfirmed
+		return model.RemovalConfirmed
 	}
-	return plan.RemovalWanted
+	return model.RemovalWanted
 }
 
-func (a ProbeResult) access() plan.Access {
+func (a ProbeResult) access() model.Access {
 	switch {
 	case a.distrustsOperator():
-		return plan.CertificateRejected
+		return model.CertificateRejected
 	case a.IsLoginUnanswered():
-		return plan.AuthTimedOut
+		return model.AuthTimedOut
 	case a.AccessDenied():
-		return plan.AuthRejected
+		return model.AuthRejected
 	}
-	return plan.NotRejected
+	return model.NotRejected
 }
 
 // terminationOverdueFor returns how long ago the Pod of m should have stopped. Without a Pod, it returns how long the deletion of its
@@ -113,48 +114,48 @@ func carriesMemberID(m *Member) bool {
 }
 
 // setMembership sets role and ID from etcd's member list, or from the records while the list cannot be read.
-func (s *State) setMembership(m *Member, p *plan.Member) {
+func (s *State) setMembership(m *Member, p *model.Member) {
 	switch {
 	case s.MemberList == nil && !p.RemovalConfirmed() && (p.RecordedVoter || p.InitialMember):
-		p.Role = plan.Voter
+		p.Role = model.Voter
 		p.ID = ParseID(m.Object.Status.MemberID)
 	case m.Entry == nil:
 	case m.Entry.Learner:
-		p.Role = plan.Learner
+		p.Role = model.Learner
 		p.ID = m.Entry.ID
 	default:
-		p.Role = plan.Voter
+		p.Role = model.Voter
 		p.ID = m.Entry.ID
 		p.ListedPeerURL = strings.Join(m.Entry.PeerURLs, ",")
 	}
 }
 
 // setHealth evaluates the response of m. Only a response from the recorded cluster and member counts.
-func (s *State) setHealth(m *Member, p *plan.Member) {
+func (s *State) setHealth(m *Member, p *model.Member) {
 	st := m.Probe.Status
 	if st == nil || !s.isExpectedMember(m, p) {
 		return
 	}
 	switch {
 	// A new voter that still takes itself for a learner has responded from its own data only, and cannot lead yet.
-	case !m.Probe.Healthy, p.Role == plan.Voter && st.Learner:
-		p.Health = plan.Responds
+	case !m.Probe.Healthy, p.Role == model.Voter && st.Learner:
+		p.Health = model.Responds
 	case s.leaderID() == st.MemberID:
-		p.Health = plan.Leads
+		p.Health = model.Leads
 	default:
-		p.Health = plan.Serves
+		p.Health = model.Serves
 	}
 	p.DBSize = st.DBSize
 	p.DBInUse = st.DBSizeInUse
 	p.Quota = quotaOf(m)
 	if l := s.leaderProbe().Status; l != nil && st.Learner {
-		p.CaughtUp = plan.IsCaughtUp(st.RaftAppliedIndex, l.RaftIndex)
+		p.CaughtUp = lifecycle.IsCaughtUp(st.RaftAppliedIndex, l.RaftIndex)
 	}
 }
 
 // isExpectedMember reports whether the response of m comes from the recorded cluster, member ID and volume. Until ID and volume are
 // recorded (status.incarnation), a new member must run on the volume for which its first start was permitted (status.grant).
-func (s *State) isExpectedMember(m *Member, p *plan.Member) bool {
+func (s *State) isExpectedMember(m *Member, p *model.Member) bool {
 	st := m.Probe.Status
 	if id := ParseID(s.Cluster.Status.ClusterID); id != 0 && st.ClusterID != id {
 		return false

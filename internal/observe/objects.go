@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -24,7 +24,7 @@ import (
 // that is restricted by labels does not contain objects that the operator did not create.
 func readCluster(ctx context.Context, from, apiReader client.Reader, key types.NamespacedName) (*State, error) {
 	s := &State{
-		Cluster: &v1alpha2.EtcdCluster{}, Objects: map[plan.ObjectKind]client.Object{}, NameConflicts: map[plan.ObjectKind]string{},
+		Cluster: &v1alpha2.EtcdCluster{}, Objects: map[model.ObjectKind]client.Object{}, NameConflicts: map[model.ObjectKind]string{},
 	}
 	if err := from.Get(ctx, key, s.Cluster); err != nil {
 		return nil, fmt.Errorf("get EtcdCluster: %w", err)
@@ -242,19 +242,19 @@ func (s *State) isOwnPVC(c *corev1.PersistentVolumeClaim) bool {
 
 func (s *State) readObjects(ctx context.Context, from, apiReader client.Reader) error {
 	for _, o := range []struct {
-		kind  plan.ObjectKind
+		kind  model.ObjectKind
 		name  string
 		empty client.Object
 		label string
 	}{
-		{plan.HeadlessService, resource.HeadlessServiceOf(s.Cluster), &corev1.Service{}, "Service"},
-		{plan.DisruptionBudget, resource.DisruptionBudgetName(s.Cluster.Name), &policyv1.PodDisruptionBudget{}, "PodDisruptionBudget"},
-		{plan.ClientService, resource.ClientServiceName(s.Cluster.Name), &corev1.Service{}, "Service"},
+		{model.HeadlessService, resource.HeadlessServiceOf(s.Cluster), &corev1.Service{}, "Service"},
+		{model.DisruptionBudget, resource.DisruptionBudgetName(s.Cluster.Name), &policyv1.PodDisruptionBudget{}, "PodDisruptionBudget"},
+		{model.ClientService, resource.ClientServiceName(s.Cluster.Name), &corev1.Service{}, "Service"},
 	} {
 		key := types.NamespacedName{Namespace: s.Cluster.Namespace, Name: o.name}
 		err := from.Get(ctx, key, o.empty)
 		// Save a request during the bootstrap: the client Service's name was checked before, and the Service is only needed afterwards.
-		if apierrors.IsNotFound(err) && (o.kind != plan.ClientService || !resource.IsFirstBootstrap(s.Cluster)) {
+		if apierrors.IsNotFound(err) && (o.kind != model.ClientService || !resource.IsFirstBootstrap(s.Cluster)) {
 			err = apiReader.Get(ctx, key, o.empty)
 		}
 		switch {

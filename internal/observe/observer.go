@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -54,40 +54,40 @@ type Observer struct {
 
 // Observe reads the cluster through the cache. If the cluster does not exist, apierrors.IsNotFound recognizes the
 // error.
-func (o *Observer) Observe(ctx context.Context, key types.NamespacedName) (*State, plan.Cluster, error) {
+func (o *Observer) Observe(ctx context.Context, key types.NamespacedName) (*State, model.Cluster, error) {
 	return o.observe(ctx, o.Cached, o.unwatchedReader(false), key)
 }
 
 // ObserveLive reads the cluster without the cache, which is necessary before a write.
-func (o *Observer) ObserveLive(ctx context.Context, key types.NamespacedName) (*State, plan.Cluster, error) {
+func (o *Observer) ObserveLive(ctx context.Context, key types.NamespacedName) (*State, model.Cluster, error) {
 	return o.ObserveFrom(ctx, o.APIReader, key)
 }
 
 // ObserveFrom is ObserveLive for a caller that chooses which kinds may come from the cache.
-func (o *Observer) ObserveFrom(ctx context.Context, from client.Reader, key types.NamespacedName) (*State, plan.Cluster, error) {
+func (o *Observer) ObserveFrom(ctx context.Context, from client.Reader, key types.NamespacedName) (*State, model.Cluster, error) {
 	return o.observe(ctx, from, o.unwatchedReader(true), key)
 }
 
 // ObserveCluster reads the cluster without the cache, for callers that need no connections to its members.
-func (o *Observer) ObserveCluster(ctx context.Context, key types.NamespacedName) (plan.Cluster, error) {
+func (o *Observer) ObserveCluster(ctx context.Context, key types.NamespacedName) (model.Cluster, error) {
 	s, seen, err := o.ObserveLive(ctx, key)
 	if err != nil {
-		return plan.Cluster{}, err
+		return model.Cluster{}, err
 	}
 	s.Close()
 	return seen, nil
 }
 
-func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, key types.NamespacedName) (*State, plan.Cluster, error) {
+func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, key types.NamespacedName) (*State, model.Cluster, error) {
 	s, err := readCluster(ctx, from, o.APIReader, key)
 	if err != nil {
-		return nil, plan.Cluster{}, err
+		return nil, model.Cluster{}, err
 	}
 	s.limitCustomization(o.AllowCustomization)
 	s.useImages(o.Images)
 	s.restoreLastOrdinal(o.Now())
 	if err := o.findRestoreSource(ctx, from, s); err != nil {
-		return nil, plan.Cluster{}, err
+		return nil, model.Cluster{}, err
 	}
 	s.readClasses(ctx, unwatched)
 	o.readTopology(ctx, s)
@@ -105,7 +105,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	o.readStandby(ctx, s)
 	if err := errors.Join(o.readNewerTimelines(ctx, from, s), o.readRecovery(ctx, from, s)); err != nil {
 		s.Close()
-		return nil, plan.Cluster{}, err
+		return nil, model.Cluster{}, err
 	}
 	return s, BuildCluster(s, o.Now()), nil
 }

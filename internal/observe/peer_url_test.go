@@ -6,7 +6,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // The cluster is changing to peer TLS. A member restarts with its https URL only after etcd's member list has that URL.
@@ -34,7 +34,7 @@ func TestNextPeerURLFollowsMemberList(t *testing.T) {
 				t.Errorf("got %s, want %s", got, tc.want)
 			}
 			p := observeMember(s, m)
-			if p.ConfiguredPeerURL != plain || p.WantedPeerURL != secured || p.Role == plan.Voter && p.ListedPeerURL != tc.listed {
+			if p.ConfiguredPeerURL != plain || p.WantedPeerURL != secured || p.Role == model.Voter && p.ListedPeerURL != tc.listed {
 				t.Errorf("the planner gets %q, %q, %q", p.ConfiguredPeerURL, p.ListedPeerURL, p.WantedPeerURL)
 			}
 			if restarts := strings.HasSuffix(p.RestartChanges, "peerURL"); restarts != (tc.want == secured) {

@@ -15,7 +15,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/inventory"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/recovery"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -37,7 +39,7 @@ type recoveryState struct {
 	successor     successorState
 	marks         inventory.Marks
 	// volumeTopology has the node or zone that each PVC is bound to, by name. It is read only if a new member reuses a volume.
-	volumeTopology map[string]plan.Topology
+	volumeTopology map[string]model.Topology
 }
 
 // RecoveryObserver finds the data sources of a recovery, and follows its successor: the member that bootstraps the new cluster.
@@ -85,8 +87,8 @@ func (o *Observer) readRecovery(ctx context.Context, from client.Reader, s *Stat
 }
 
 // buildRecovery returns the input for the decisions about a recovery.
-func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
-	r := plan.Recovery{
+func (ro *RecoveryObserver) buildRecovery(now time.Time) model.Recovery {
+	r := model.Recovery{
 		Voters: ro.possibleVoters(), Leftovers: ro.leftovers(now), Reuse: ro.buildReuse(), UnusedDirectories: ro.unusedData(now),
 		Prepared: ro.preparedCopies(), IsInitial: resource.IsInitialRestore(ro.cluster),
 	}
@@ -99,7 +101,7 @@ func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 		r.Sources = append(r.Sources, data)
 	}
 	if last := ro.cluster.Status.Recovery; last != nil {
-		r.Phase = plan.RecoveryPhase(last.Phase)
+		r.Phase = model.RecoveryPhase(last.Phase)
 	}
 	for _, m := range ro.membersAndSpares {
 		if cannotPause(m) {
@@ -110,7 +112,7 @@ func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 	active := resource.ActiveRecovery(ro.cluster)
 	if active == nil {
 		recorded := resource.PreparationOf(&ro.cluster.Status)
-		r.Preparation = plan.Preparation{State: plan.PreparationState(recorded.State), Message: recorded.Message}
+		r.Preparation = model.Preparation{State: model.PreparationState(recorded.State), Message: recorded.Message}
 		return r
 	}
 	r.Confirmation = ro.buildConfirmation(active, now)
@@ -122,22 +124,22 @@ func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 }
 
 // validateRequest reports whether spec.recovery has a valid, unused token. Otherwise inactive may explain why the request has no effect.
-func (ro *RecoveryObserver) validateRequest(now time.Time) (requested bool, inactive plan.Condition) {
+func (ro *RecoveryObserver) validateRequest(now time.Time) (requested bool, inactive model.Condition) {
 	asked := ro.cluster.Spec.Recovery
 	last := ro.cluster.Status.Recovery
 	switch {
 	case asked == nil:
-		return false, plan.Condition{}
+		return false, model.Condition{}
 	case last != nil && last.Request.Token == asked.Token:
 		if last.Phase == v1alpha2.RecoveryFailed { // also if it was canceled or has expired
-			inactive = plan.Condition{Reason: v1alpha2.ReasonRecoveryFailed, Message: "the recovery did not take place: " + last.Message}
+			inactive = model.Condition{Reason: v1alpha2.ReasonRecoveryFailed, Message: "the recovery did not take place: " + last.Message}
 		}
 		return false, inactive
 	}
 	if why := ro.tokenProblem(asked, now); why != "" {
-		return false, plan.Condition{Reason: v1alpha2.ReasonRecoveryRefused, Message: plan.NoEffectPrefix + why}
+		return false, model.Condition{Reason: v1alpha2.ReasonRecoveryRefused, Message: model.NoEffectPrefix + why}
 	}
-	return true, plan.Condition{}
+	return true, model.Condition{}
 }
 
 func (ro *RecoveryObserver) tokenProblem(asked *v1alpha2.RecoverySpec, now time.Time) string {
@@ -169,23 +171,23 @@ func RecoveryTimeout(c *v1alpha2.EtcdCluster, request v1alpha2.RecoverySpec) tim
 	if seconds := request.TimeoutSeconds; seconds != nil {
 		return time.Duration(*seconds) * time.Second
 	}
-	return plan.ConfirmationTimeout + ExtraRestoreTime(c)
+	return recovery.ConfirmationTimeout + ExtraRestoreTime(c)
 }
 
 // ExtraRestoreTime returns how much longer than usual a restore of c may take.
 func ExtraRestoreTime(c *v1alpha2.EtcdCluster) time.Duration {
 	quota := resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c))
-	return plan.ExtraRestoreTime(quota - v1alpha2.DefaultQuotaBackendBytes)
+	return bootstrap.ExtraRestoreTime(quota - v1alpha2.DefaultQuotaBackendBytes)
 }
 
 // buildConfirmation returns what the user has confirmed for the active recovery, and whether that is still valid.
-func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now time.Time) plan.Confirmation {
+func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now time.Time) model.Confirmation {
 	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
-	c := plan.Confirmation{
+	c := model.Confirmation{
 		ConfirmedLoss:   LossBoundOf(resource.RecoveryDataOf(r)),
 		AfterQuorumLoss: kind == resource.QuorumToken,
 		HasDataSource:   resource.HasDataSource(r.Request),
-		Expired:         now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time),
+		Expired:         now.After(resource.RecoveryDeadline(r, recovery.ConfirmationTimeout, now).Time),
 	}
 	c.NodesOff, c.Force = resource.RecoveryConfirmation(ro.cluster)
 	asked := ro.cluster.Spec.Recovery
@@ -193,7 +195,7 @@ func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now ti
 	c.Canceled = !isInSpec || asked.Cancel || !resource.HasSameDataSource(*asked, r.Request)
 	switch {
 	case resource.AwaitsInitialRestore(ro.cluster): // the user may have chosen other volumes since
-		c.ConfirmedLoss = plan.LossBound{}
+		c.ConfirmedLoss = model.LossBound{}
 	case resource.IsIrreversible(r): // the chosen data is the only source now
 		c.ConfirmedLoss.Complete = false
 	}
@@ -201,7 +203,7 @@ func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now ti
 }
 
 // LossBoundOf returns what the status guarantees about a data source: how recent it is, and whether it is complete. data may be nil.
-func LossBoundOf(data *v1alpha2.RecoveryData) (p plan.LossBound) {
+func LossBoundOf(data *v1alpha2.RecoveryData) (p model.LossBound) {
 	if data == nil {
 		return p
 	}
@@ -214,7 +216,7 @@ func LossBoundOf(data *v1alpha2.RecoveryData) (p plan.LossBound) {
 }
 
 // DescribeData returns what is known about a data source, for the status.
-func DescribeData(source plan.DataSource, complete bool) *v1alpha2.RecoveryData {
+func DescribeData(source model.DataSource, complete bool) *v1alpha2.RecoveryData {
 	data := &v1alpha2.RecoveryData{
 		Name: source.Name, Kind: v1alpha2.RecoveryDataKind(source.Kind), ClusterID: source.ClusterID, Revision: source.Revision,
 		Complete: complete, Trust: v1alpha2.DataTrust(source.Trust), Group: source.Group,
@@ -222,7 +224,7 @@ func DescribeData(source plan.DataSource, complete bool) *v1alpha2.RecoveryData 
 	if !source.CurrentAt.IsZero() {
 		data.WrittenAt = &metav1.Time{Time: source.CurrentAt}
 	}
-	if source.State == plan.Unreadable {
+	if source.State == model.Unreadable {
 		data.Problem = source.Why
 	}
 	return data
@@ -253,17 +255,17 @@ func cannotPause(m *Member) bool {
 	return m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory || (m.Pod != nil && m.PVC != nil && m.PVC.DeletionTimestamp != nil)
 }
 
-func (ro *RecoveryObserver) buildSafetySnapshot() plan.SafetySnapshot {
+func (ro *RecoveryObserver) buildSafetySnapshot() model.SafetySnapshot {
 	wanted := ro.SafetySnapshot()
 	if wanted == nil {
-		return plan.SafetySnapshot{Problem: "no destination is known: the cluster has neither a schedule nor an earlier snapshot"}
+		return model.SafetySnapshot{Problem: "no destination is known: the cluster has neither a schedule nor an earlier snapshot"}
 	}
 	i := slices.IndexFunc(ro.snapshots, func(o *v1alpha2.EtcdSnapshot) bool { return o.Name == wanted.Name })
 	if i < 0 {
-		return plan.SafetySnapshot{}
+		return model.SafetySnapshot{}
 	}
 	found := snapshotSource(ro.snapshots[i])
-	saving := plan.SafetySnapshot{Begun: true, Complete: found.Complete}
+	saving := model.SafetySnapshot{Begun: true, Complete: found.Complete}
 	if found.Failed {
 		saving.Problem = "EtcdSnapshot " + found.Name + " has failed: " + found.Message
 	}

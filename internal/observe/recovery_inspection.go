@@ -9,7 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/recovery"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -22,7 +23,7 @@ func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 		return
 	}
 	if own := ro.ownPVCOfSuccessor(); own != nil && own.Name == source.Name && !source.MightBeEmpty { // etcd has opened it there
-		source.State = plan.Read
+		source.State = model.Read
 		return
 	}
 	source.senderPod = ro.findPod(resource.InspectionPodName(ro.cluster, source.Name, source.InUse))
@@ -35,17 +36,17 @@ func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 	source.isOutdated = ro.isPreviewOutdated(source)
 	switch {
 	case source.isOutdated: // until another Pod has read the volume
-		source.State = plan.Reading
-	case source.inspectionPod != nil && source.Kind == plan.OnVolume:
+		source.State = model.Reading
+	case source.inspectionPod != nil && source.Kind == model.OnVolume:
 		source.setInspection(source.inspectionPod)
 		ro.checkChosenVolume(source)
 	}
 	ro.setSender(source)
 	awaited := source.senderPod
-	if source.State == plan.Reading {
+	if source.State == model.Reading {
 		awaited = source.inspectionPod
 	}
-	source.IsNodeFull = awaited != nil && shortageOf(awaited) == plan.LacksNodeCapacity
+	source.IsNodeFull = awaited != nil && shortageOf(awaited) == model.LacksNodeCapacity
 }
 
 // currentPreview returns the inspection Pod from before the request, if it still counts.
@@ -58,7 +59,7 @@ func (ro *RecoveryObserver) currentPreview(source *RecoverySource) *corev1.Pod {
 	}
 	var result RecoverySource
 	result.setInspection(pod)
-	preview := plan.Preview{
+	preview := recovery.Preview{
 		State:            result.State,
 		AgeAtRequest:     r.StartedAt.Sub(pod.CreationTimestamp.Time),
 		MemberResponds:   cmp.Or(m.Probe.Status, m.survivorStatus) != nil,
@@ -79,7 +80,7 @@ func (ro *RecoveryObserver) isPreviewOutdated(source *RecoverySource) bool {
 		return false
 	}
 	f := m.Object.Status.Failure
-	return f != nil && f.Since != nil && plan.IsInspectionOutdated(source.inspectionPod.CreationTimestamp.Time, f.Reason, f.Since.Time)
+	return f != nil && f.Since != nil && recovery.IsInspectionOutdated(source.inspectionPod.CreationTimestamp.Time, f.Reason, f.Since.Time)
 }
 
 func (s *RecoverySource) setDelay(pod *corev1.Pod) {
@@ -92,36 +93,36 @@ func (s *RecoverySource) setDelay(pod *corev1.Pod) {
 }
 
 func (ro *RecoveryObserver) setSender(source *RecoverySource) {
-	source.Sender = plan.NoSender
+	source.Sender = model.NoSender
 	pod := source.senderPod
 	if pod == nil {
 		return
 	}
-	source.Sender = plan.SenderStarting
+	source.Sender = model.SenderStarting
 	if kube.ResultOf(pod, resource.SenderContainer).State != kube.Running || pod.Status.PodIP == "" || pod.DeletionTimestamp != nil {
 		return
 	}
-	source.Sender = plan.SenderReady
+	source.Sender = model.SenderReady
 	source.Address = task.Sender{
 		Name: pod.Name, Address: net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resource.PeerPort)), Source: source.Name,
 		InUse: source.InUse && !resource.HasSpeculativeSuccessor(ro.cluster),
 	}
 	if to := ro.SuccessorPod(); to != nil && resource.SenderOf(to) == source.Address {
-		source.Sender = plan.SenderKnown
+		source.Sender = model.SenderKnown
 	}
 }
 
 func (s *RecoverySource) setInspection(pod *corev1.Pod) {
 	switch report, ok := inspectionOf(pod); {
 	case !ok:
-		s.State = plan.Reading
+		s.State = model.Reading
 	case report.Reason == task.SnapshotDamaged: // the volume has no snapshot
 		s.reject(OneLine(report.Message))
 	case report.Member == nil:
 		s.reject(OneLine(fmt.Sprintf("%s: %s", report.Reason, report.Message)))
 	default:
 		m := report.Member
-		s.State = plan.Read
+		s.State = model.Read
 		s.Bytes = max(s.Bytes, m.Bytes)
 		s.LogBytes = m.LogBytes
 		s.isLocked = m.Revision == 0

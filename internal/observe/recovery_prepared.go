@@ -10,8 +10,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/inventory"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -19,7 +19,7 @@ import (
 // a data source without its Pod and without the status. If it may be the newest copy, the planner sets it aside instead of deleting it.
 
 // RecordForCopyOf returns the record of a PVC that a successor restores source on. For unrelated data, it has only the name.
-func (ro *RecoveryObserver) RecordForCopyOf(source plan.DataSource) resource.DataRecord {
+func (ro *RecoveryObserver) RecordForCopyOf(source model.DataSource) resource.DataRecord {
 	id := ro.cluster.Status.ClusterID
 	r := resource.ActiveRecovery(ro.cluster)
 	if id == "" || (r != nil && resource.HasDataSource(r.Request) && source.ClusterID != id) {
@@ -66,15 +66,15 @@ func (ro *RecoveryObserver) recordFromStatus() resource.DataRecord {
 	if offered == nil {
 		return resource.DataRecord{}
 	}
-	at := plan.Position{ClusterID: offered.ClusterID, Revision: offered.Revision, CurrentAt: LossBoundOf(offered).CurrentAt}
+	at := model.Position{ClusterID: offered.ClusterID, Revision: offered.Revision, CurrentAt: LossBoundOf(offered).CurrentAt}
 	mark := copies.Mark{Trust: copies.Trust(offered.Trust), Group: offered.Group}
-	return ro.RecordForCopyOf(plan.DataSource{Name: offered.Name, Position: at, Mark: mark})
+	return ro.RecordForCopyOf(model.DataSource{Name: offered.Name, Position: at, Mark: mark})
 }
 
 // recordOfPod adds what the Pod restores. A request may have changed the source since the PVC was created.
 func (ro *RecoveryObserver) recordOfPod(record resource.DataRecord, pod *corev1.Pod) resource.DataRecord {
 	given, _ := resource.SuccessorPlanOf(pod)
-	source := plan.DataSource{Name: cmp.Or(given.Source, resource.SenderOf(pod).Source)}
+	source := model.DataSource{Name: cmp.Or(given.Source, resource.SenderOf(pod).Source)}
 	if found := ro.FindRecoverySource(source.Name); found != nil {
 		source = found.DataSource
 	}
@@ -114,13 +114,13 @@ func (ro *RecoveryObserver) hasCurrentHistory(r resource.DataRecord) bool {
 }
 
 // describeCopy adds what the record of a volume says.
-func (ro *RecoveryObserver) describeCopy(s *plan.DataSource, record resource.DataRecord) {
+func (ro *RecoveryObserver) describeCopy(s *model.DataSource, record resource.DataRecord) {
 	s.Mark = inventory.MarkOf(record)
 	if !record.IsRestored() {
 		return
 	}
 	at := record.Restored
-	s.Position = plan.Position{ClusterID: at.ClusterID, Term: at.Term, Index: at.Index, Revision: at.Revision, CurrentAt: at.CurrentAt}
+	s.Position = model.Position{ClusterID: at.ClusterID, Term: at.Term, Index: at.Index, Revision: at.Revision, CurrentAt: at.CurrentAt}
 	s.Original = at.From
 	s.MightBeEmpty = !at.Opened
 	if m := ro.memberWithVolume(at.From); m != nil && !cannotPause(m) && m.Object.Spec.Removal == nil {
@@ -140,9 +140,9 @@ func (ro *RecoveryObserver) addPreparedCopies() {
 }
 
 // preparedCopies describes the successors' PVCs for the decision to delete one.
-func (ro *RecoveryObserver) preparedCopies() (all []plan.DataSource) {
+func (ro *RecoveryObserver) preparedCopies() (all []model.DataSource) {
 	for _, pvc := range ro.preparedPVCs() {
-		s := plan.DataSource{Name: pvc.Name, Kind: plan.OnVolume, MightBeEmpty: true, State: plan.Unreadable}
+		s := model.DataSource{Name: pvc.Name, Kind: model.OnVolume, MightBeEmpty: true, State: model.Unreadable}
 		if record := ro.currentRecord(pvc); record.IsRestored() && (record.Restored.Opened || isUsablePVC(pvc)) {
 			ro.describeCopy(&s, record)
 			s.State = ro.stateOfPrepared(s)
@@ -152,14 +152,14 @@ func (ro *RecoveryObserver) preparedCopies() (all []plan.DataSource) {
 	return all
 }
 
-func (ro *RecoveryObserver) stateOfPrepared(s plan.DataSource) plan.ReadingState {
+func (ro *RecoveryObserver) stateOfPrepared(s model.DataSource) model.ReadingState {
 	switch source := ro.FindRecoverySource(s.Name); {
 	case !s.MightBeEmpty:
-		return plan.Read
+		return model.Read
 	case source != nil:
 		return source.State
 	}
-	return plan.NotRead
+	return model.NotRead
 }
 
 // isLeftoverPVC reports whether neither the successor nor a request needs a prepared PVC.

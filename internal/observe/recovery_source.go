@@ -13,14 +13,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // RecoverySource is a data source from which a recovery can rebuild the cluster: a volume, a running member, a snapshot or an archive.
 type RecoverySource struct {
-	plan.DataSource
+	model.DataSource
 	Restore  *v1alpha2.MemberRestore // where the data is; nil if it cannot be used
 	Bytes    int64                   // size of its database; 0 if that is unknown
 	LogBytes int64                   // size of its WAL
@@ -71,7 +72,7 @@ func (ro *RecoveryObserver) addSources(ctx context.Context, from client.Reader, 
 	case request.Source != nil && request.Until != nil: // a restore target means that the source is an archive
 		ro.addArchive(*request.Source, *request.Until)
 	case request.Source != nil:
-		ro.addSource(task.URI(*request.Source), plan.InSnapshot, &v1alpha2.MemberRestore{Source: task.Source(*request.Source)})
+		ro.addSource(task.URI(*request.Source), model.InSnapshot, &v1alpha2.MemberRestore{Source: task.Source(*request.Source)})
 	case request.Volumes != nil:
 		for _, name := range request.Volumes {
 			pvc, directory, _ := strings.Cut(name, "/")
@@ -86,10 +87,10 @@ func (ro *RecoveryObserver) addSources(ctx context.Context, from client.Reader, 
 	return nil
 }
 
-func (ro *RecoveryObserver) addSource(name string, kind plan.SourceKind, at *v1alpha2.MemberRestore) *RecoverySource {
+func (ro *RecoveryObserver) addSource(name string, kind model.SourceKind, at *v1alpha2.MemberRestore) *RecoverySource {
 	source := &RecoverySource{Name: name, Kind: kind, Restore: at}
-	if kind != plan.OnVolume {
-		source.State = plan.Read
+	if kind != model.OnVolume {
+		source.State = model.Read
 	}
 	if at != nil && at.Artifact != nil {
 		source.Bytes = at.Artifact.SizeBytes
@@ -99,7 +100,7 @@ func (ro *RecoveryObserver) addSource(name string, kind plan.SourceKind, at *v1a
 }
 
 func (s *RecoverySource) reject(why string) {
-	s.State = plan.Unreadable
+	s.State = model.Unreadable
 	s.Why = why
 	s.Restore = nil
 }
@@ -110,9 +111,9 @@ func (ro *RecoveryObserver) addChosenData(r *v1alpha2.RecoveryStatus) {
 	case at.MemberData && at.Source.PVC != nil:
 		ro.addVolume(r.Data.Name, at.Source.PVC.ClaimName, at.Source.PVC.SubPath)
 	case at.Until != nil: // only an archive has a restore target
-		ro.addSource(r.Data.Name, plan.InArchive, at.DeepCopy())
+		ro.addSource(r.Data.Name, model.InArchive, at.DeepCopy())
 	case r.Data.Kind != v1alpha2.DataInMember:
-		ro.addSource(r.Data.Name, plan.InSnapshot, at)
+		ro.addSource(r.Data.Name, model.InSnapshot, at)
 	}
 }
 
@@ -197,7 +198,7 @@ func (ro *RecoveryObserver) addSurvivor(m *Member) {
 	if !isRunning(m.Pod) {
 		return
 	}
-	source := ro.addSource(m.Object.Name, plan.InMember, &v1alpha2.MemberRestore{})
+	source := ro.addSource(m.Object.Name, model.InMember, &v1alpha2.MemberRestore{})
 	ro.describeMember(source, m)
 	if confirmed := ro.confirmedData(); confirmed.Name == source.Name {
 		source.Revision = cmp.Or(source.Revision, confirmed.Revision) // a missed response does not make its data older
@@ -227,7 +228,7 @@ func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 	if at := summaryOf(ro.cluster, m).CurrentAt; at != nil {
 		source.CurrentAt = at.Time
 	}
-	if f := m.Object.Status.Failure; f != nil && resource.IsSpare(m.Object) && plan.IsOutOfReach(f.Reason) {
+	if f := m.Object.Status.Failure; f != nil && resource.IsSpare(m.Object) && model.IsOutOfReach(f.Reason) {
 		source.reject(f.Message)
 	}
 }
@@ -236,12 +237,12 @@ func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) *RecoverySource {
 	pvc := cmp.Or(ro.FindPVC(pvcName), findNamed(ro.chosenPVCs, pvcName))
 	if pvc == nil {
-		source := ro.addSource(name, plan.OnVolume, nil)
+		source := ro.addSource(name, model.OnVolume, nil)
 		source.reject("it does not exist, or belongs to another cluster")
 		return source
 	}
 	directory = cmp.Or(directory, resource.DirectoryOf(pvc))
-	source := ro.addSource(name, plan.OnVolume, resource.RestoreMemberData(pvc.Name, directory))
+	source := ro.addSource(name, model.OnVolume, resource.RestoreMemberData(pvc.Name, directory))
 	record := resource.DataRecordIn(pvc, directory)
 	if slices.Contains(ro.preparedPVCs(), pvc) {
 		record = ro.currentRecord(pvc)
@@ -290,7 +291,7 @@ func (ro *RecoveryObserver) addNamedSnapshot(ctx context.Context, from client.Re
 	snapshot := &v1alpha2.EtcdSnapshot{}
 	switch err := from.Get(ctx, types.NamespacedName{Namespace: ro.cluster.Namespace, Name: name}, snapshot); {
 	case apierrors.IsNotFound(err):
-		ro.addSource(name, plan.InSnapshot, nil).reject(plan.Source{Name: name}.RecoveryObstacle("", 0))
+		ro.addSource(name, model.InSnapshot, nil).reject(bootstrap.Source{Name: name}.RecoveryObstacle("", 0))
 	case err != nil:
 		return fmt.Errorf("get EtcdSnapshot %s: %w", name, err)
 	default:
@@ -327,7 +328,7 @@ func (ro *RecoveryObserver) addSnapshots() {
 
 func (ro *RecoveryObserver) addSnapshot(o *v1alpha2.EtcdSnapshot) {
 	at := &v1alpha2.MemberRestore{Snapshot: o.Name, Source: task.LocationOf(o), Artifact: o.Status.Artifact.DeepCopy()}
-	source := ro.addSource(o.Name, plan.InSnapshot, at)
+	source := ro.addSource(o.Name, model.InSnapshot, at)
 	data := resource.SnapshotData(ro.cluster, o)
 	source.ClusterID = data.ClusterID
 	source.Revision = data.Revision

@@ -16,7 +16,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/recovery"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -63,7 +64,7 @@ func (ro *RecoveryObserver) RestoredAccess(from *v1alpha2.MemberRestore) (access
 	if auth == nil && (from.MemberData || from.Source == v1alpha2.SnapshotLocation{}) { // the cluster's own data stays as it is
 		return "", ""
 	}
-	access = v1alpha2.RestoredAccess(plan.RestoredAccess(auth != nil && auth.Enabled, ro.cluster.Status.AuthEnabled, ro.rootVersion != ""))
+	access = v1alpha2.RestoredAccess(recovery.RestoredAccess(auth != nil && auth.Enabled, ro.cluster.Status.AuthEnabled, ro.rootVersion != ""))
 	if access == v1alpha2.AccessRoot {
 		root = ro.rootVersion
 	}
@@ -98,14 +99,14 @@ func (o *Observer) isNodeDown(ctx context.Context, name string) bool {
 		})
 }
 
-func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
+func (ro *RecoveryObserver) buildSuccessor(now time.Time) model.Successor {
 	record := resource.SuccessorOf(ro.cluster)
 	if record == nil {
-		return plan.Successor{}
+		return model.Successor{}
 	}
 	m := ro.SuccessorMember()
 	pod := ro.SuccessorPod()
-	n := plan.Successor{State: plan.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), SharedVolume: record.Beside}
+	n := model.Successor{State: model.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), SharedVolume: record.Beside}
 	n.UsesLastGoodSettings = resource.SuccessorUsesLastGood(ro.cluster)
 	n.Speculative = record.Speculative
 	n.Volume = resource.PVCName(m.Name)
@@ -116,20 +117,20 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 	}
 	switch lost := ro.lostPart(record); {
 	case lost != "":
-		n.State = plan.SuccessorLost
+		n.State = model.SuccessorLost
 		n.Problem = "the new member " + n.Name + " has lost its " + lost
 	case pod != nil:
 		n.Source, n.Outdated = ro.compareSuccessorPod(pod, m)
 		hasOutdatedInput := ro.hasOutdatedImage(pod, m) || (n.Speculative && ro.hasOutdatedSnapshot(pod))
 		n.Outdated = n.Outdated || hasOutdatedInput
 		n.Copy = fetchedCopy(pod)
-		n.State = plan.SuccessorHasPod
+		n.State = model.SuccessorHasPod
 		if record.Grant != nil {
 			setProgress(&n, pod)
 			n.Problem = cmp.Or(n.Problem, ro.successor.progress)
 		}
 	case inMemory, ro.hasSuccessorVolume(record):
-		n.State = plan.SuccessorHasVolume
+		n.State = model.SuccessorHasVolume
 		n.Problem = ro.successor.missingMount
 		n.Outdated = inMemory && n.SharedVolume != ""
 	}
@@ -207,60 +208,60 @@ func (ro *RecoveryObserver) hasOutdatedSnapshot(pod *corev1.Pod) bool {
 }
 
 // fetchedCopy returns where the WAL in the successor's copy ended. That is unknown after a restart of its node.
-func fetchedCopy(pod *corev1.Pod) plan.DataSource {
+func fetchedCopy(pod *corev1.Pod) model.DataSource {
 	m := task.ParseReport(kube.ResultOf(pod, resource.FetchContainer).Exit.Message).Member
 	if m == nil {
-		return plan.DataSource{}
+		return model.DataSource{}
 	}
-	at := plan.Position{ClusterID: m.ClusterID, Term: m.Term, Index: m.Index, Revision: m.Revision}
-	return plan.DataSource{Kind: plan.OnVolume, Position: at}
+	at := model.Position{ClusterID: m.ClusterID, Term: m.Term, Index: m.Index, Revision: m.Revision}
+	return model.DataSource{Kind: model.OnVolume, Position: at}
 }
 
 // setProgress sets the state of a successor from the container statuses of its Pod.
-func setProgress(n *plan.Successor, pod *corev1.Pod) {
+func setProgress(n *model.Successor, pod *corev1.Pod) {
 	n.Problem = podDelay(pod, resource.EtcdContainer)
 	n.Lacks = shortageOf(pod)
 	switch {
 	case resource.HasEnded(pod):
-		n.State = plan.SuccessorFailed
+		n.State = model.SuccessorFailed
 		n.Problem = OneLine("the Pod " + pod.Name + " has terminated: " + pod.Status.Reason + " " + pod.Status.Message)
 		return
 	case isRunning(pod):
-		n.State = plan.SuccessorVerified
+		n.State = model.SuccessorVerified
 	case kube.ResultOf(pod, resource.FetchContainer).Succeeded():
-		n.State = plan.SuccessorRestoring
+		n.State = model.SuccessorRestoring
 	case kube.ResultOf(pod, resource.SettingsContainer).Succeeded(), kube.ResultOf(pod, resource.FetchContainer).State == kube.Running:
-		n.State = plan.SuccessorFetching
+		n.State = model.SuccessorFetching
 	default:
-		n.State = plan.SuccessorStarting
+		n.State = model.SuccessorStarting
 	}
 	for _, c := range pod.Status.InitContainerStatuses {
 		if end := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated); end != nil && end.ExitCode != 0 {
-			*n = n.After(containerFailureOf(c, end))
+			*n = recovery.SuccessorAfter(*n, containerFailureOf(c, end))
 		}
 	}
 }
 
-func containerFailureOf(c corev1.ContainerStatus, end *corev1.ContainerStateTerminated) plan.ContainerFailure {
+func containerFailureOf(c corev1.ContainerStatus, end *corev1.ContainerStateTerminated) recovery.ContainerFailure {
 	var report struct{ Reason, Message string } // of the launcher, or of an agent
 	if json.Unmarshal([]byte(end.Message), &report) != nil {
 		report.Reason = string(task.Interrupted)
 		report.Message = fmt.Sprintf("%s exited with code %d (%s)", c.Name, end.ExitCode, end.Reason)
 	}
-	return plan.ContainerFailure{Reason: report.Reason, Message: OneLine(report.Message), Restarts: int(c.RestartCount)}
+	return recovery.ContainerFailure{Reason: report.Reason, Message: OneLine(report.Message), Restarts: int(c.RestartCount)}
 }
 
 // shortageOf returns why the scheduler has no node for a Pod. Only its message shows that.
-func shortageOf(pod *corev1.Pod) plan.Shortage {
+func shortageOf(pod *corev1.Pod) model.Shortage {
 	switch why := kube.Unscheduled(pod); {
 	case why == "":
-		return plan.LacksNothing
+		return model.LacksNothing
 	case kube.NoVolume.IsIn(why):
-		return plan.LacksVolume
+		return model.LacksVolume
 	case kube.NoNodeCapacity.IsIn(why):
-		return plan.LacksNodeCapacity
+		return model.LacksNodeCapacity
 	}
-	return plan.LacksNode
+	return model.LacksNode
 }
 
 // shareableVolumes returns the existing PVCs on which the successor could store its data, if it gets no new one. Those of running members
@@ -287,6 +288,6 @@ func (ro *RecoveryObserver) shareableVolumes(record *v1alpha2.RecoverySuccessor)
 
 // isUnreadSpare reports whether m is a spare whose data the recovery has not read. It may never stop, and so never release its volume.
 func (ro *RecoveryObserver) isUnreadSpare(m *Member) bool {
-	isRead := func(r *RecoverySource) bool { return r.Member == m.Object.Name && r.State == plan.Read }
+	isRead := func(r *RecoverySource) bool { return r.Member == m.Object.Name && r.State == model.Read }
 	return resource.IsSpare(m.Object) && !slices.ContainsFunc(ro.Sources, isRead)
 }

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -57,14 +57,14 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 	for name, c := range map[string]struct {
 		phase corev1.PodPhase
 		ended *task.Report // the reader's termination message; nil if it left none
-		want  plan.ReadingState
+		want  model.ReadingState
 	}{
-		"the reader runs":           {corev1.PodRunning, nil, plan.Reading},
-		"the reader has finished":   {corev1.PodSucceeded, &read, plan.Read},
-		"the data is damaged":       {corev1.PodFailed, &task.Report{Reason: task.SnapshotDamaged, Message: "torn"}, plan.Unreadable},
-		"the reader was stopped":    {corev1.PodFailed, &task.Report{Reason: task.Interrupted}, plan.Reading},
-		"the reader left no report": {corev1.PodFailed, nil, plan.Reading},
-		"the reader is pending":     {corev1.PodPending, nil, plan.Reading},
+		"the reader runs":           {corev1.PodRunning, nil, model.Reading},
+		"the reader has finished":   {corev1.PodSucceeded, &read, model.Read},
+		"the data is damaged":       {corev1.PodFailed, &task.Report{Reason: task.SnapshotDamaged, Message: "torn"}, model.Unreadable},
+		"the reader was stopped":    {corev1.PodFailed, &task.Report{Reason: task.Interrupted}, model.Reading},
+		"the reader left no report": {corev1.PodFailed, nil, model.Reading},
+		"the reader is pending":     {corev1.PodPending, nil, model.Reading},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pod := &corev1.Pod{Name: "reader", Status: corev1.PodStatus{Phase: c.phase}}
@@ -79,7 +79,7 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 			}
 			source := &RecoverySource{}
 			source.setInspection(pod)
-			if source.State != c.want || c.want == plan.Read && (source.Term != 3 || source.Index != 40 || source.Revision != 35) {
+			if source.State != c.want || c.want == model.Read && (source.Term != 3 || source.Index != 40 || source.Revision != 35) {
 				t.Errorf("got %+v", source.DataSource)
 			}
 			if strings.Contains(source.Why, "Snapshot") {

@@ -13,7 +13,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/recovery"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -52,25 +53,25 @@ func (ro *RecoveryObserver) isDisplaced(pod *corev1.Pod) bool {
 }
 
 // FindLeftover returns the object that a step of the planner names.
-func (ro *RecoveryObserver) FindLeftover(o plan.Leftover) client.Object {
-	if o.Kind == plan.LeftoverPod {
+func (ro *RecoveryObserver) FindLeftover(o model.Leftover) client.Object {
+	if o.Kind == model.LeftoverPod {
 		return ro.findPod(o.Name)
 	}
 	return ro.FindPVC(o.Name)
 }
 
-func (ro *RecoveryObserver) leftovers(now time.Time) (all []plan.Leftover) {
+func (ro *RecoveryObserver) leftovers(now time.Time) (all []model.Leftover) {
 	for _, pod := range ro.recoveryPods {
 		if ro.describePod(pod, now).IsLeftover() {
-			all = append(all, plan.Leftover{Kind: plan.LeftoverPod, Name: pod.Name})
+			all = append(all, model.Leftover{Kind: model.LeftoverPod, Name: pod.Name})
 		}
 	}
 	for _, pvc := range ro.preparedPVCs() {
 		if ro.isLeftoverPVC(pvc) {
-			all = append(all, plan.Leftover{Kind: plan.LeftoverPVC, Name: pvc.Name})
+			all = append(all, model.Leftover{Kind: model.LeftoverPVC, Name: pvc.Name})
 		}
 	}
-	slices.SortFunc(all, func(a, b plan.Leftover) int { return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(all, func(a, b model.Leftover) int { return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name)) })
 	return all
 }
 
@@ -79,8 +80,8 @@ func (ro *RecoveryObserver) isUsedByMember(pvc *corev1.PersistentVolumeClaim) bo
 	return slices.ContainsFunc(ro.members, func(m *Member) bool { return resource.PVCNameOf(m.Object) == pvc.Name })
 }
 
-func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) plan.RecoveryPod {
-	p := plan.RecoveryPod{Age: timeSince(pod.CreationTimestamp.Time, now), Deleting: pod.DeletionTimestamp != nil}
+func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) recovery.Pod {
+	p := recovery.Pod{Age: timeSince(pod.CreationTimestamp.Time, now), Deleting: pod.DeletionTimestamp != nil}
 	if p.Deleting && ptr.Deref(pod.DeletionGracePeriodSeconds, 0) > 0 {
 		p.EndOverdueFor = timeSince(pod.DeletionTimestamp.Time, now)
 	}
@@ -125,34 +126,34 @@ func isBrokenInspectionPod(pod *corev1.Pod) bool {
 func (ro *RecoveryObserver) needsInspectionPod(pod *corev1.Pod) bool {
 	to := ro.SuccessorPod()
 	return slices.ContainsFunc(ro.Sources, func(source *RecoverySource) bool {
-		isAwaited := source.State == plan.NotRead || source.State == plan.Reading
+		isAwaited := source.State == model.NotRead || source.State == model.Reading
 		switch pod {
 		case source.inspectionPod:
-			return !source.isOutdated && (source.Kind == plan.OnVolume || !isRunning(to))
+			return !source.isOutdated && (source.Kind == model.OnVolume || !isRunning(to))
 		case source.senderPod:
-			return source.State != plan.Unreadable && (source.InUse || isAwaited || !isRunning(to))
+			return source.State != model.Unreadable && (source.InUse || isAwaited || !isRunning(to))
 		}
 		return isAwaited && pod.Spec.NodeName != "" && pod.Name == resource.InspectionPodName(ro.cluster, source.Name, true)
 	})
 }
 
 // unusedData returns the data directories that no member uses, and that a cleanup Pod could reach now.
-func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
+func (ro *RecoveryObserver) unusedData(now time.Time) (all []model.UnusedData) {
 	for _, pvc := range ro.pvcs {
 		for _, d := range resource.UnusedDataOf(pvc) {
 			if !ro.canCleanUp(pvc, d) {
 				continue
 			}
-			u := plan.UnusedData{
+			u := model.UnusedData{
 				Volume: pvc.Name, Directory: d.Directory, Since: timeSince(d.SetAsideAt, now), Abandoned: d.SetAsideAt.IsZero(),
 				Redundant: ro.hasLeaderCopy(pvc, d), LacksSELinuxLevel: ro.isUsedWithoutSELinuxLevel(pvc),
 			}
 			switch pod := ro.findPod(resource.CleanupPodName(ro.cluster.Name, pvc.Name, d.Directory)); {
 			case pod == nil:
 			case hasCleanedUp(pod):
-				u.Cleanup = plan.CleanupDone
+				u.Cleanup = model.CleanupDone
 			default:
-				u.Cleanup = plan.CleanupRunning
+				u.Cleanup = model.CleanupRunning
 			}
 			all = append(all, u)
 		}
@@ -216,7 +217,7 @@ func (o *Observer) readVolumeTopology(ctx context.Context, s *State) {
 	if !needsMember || o.Global == nil || o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
 		return
 	}
-	s.recovery.volumeTopology = map[string]plan.Topology{}
+	s.recovery.volumeTopology = map[string]model.Topology{}
 	for _, pvc := range s.pvcs() {
 		usable, _ := nodesAtVolume(ctx, o.APIReader, pvc, nodes.Items)
 		s.recovery.volumeTopology[pvc.Name] = commonTopology(usable)
@@ -224,7 +225,7 @@ func (o *Observer) readVolumeTopology(ctx context.Context, s *State) {
 }
 
 // commonTopology returns the node and the zone that all nodes have in common.
-func commonTopology(nodes []*corev1.Node) (place plan.Topology) {
+func commonTopology(nodes []*corev1.Node) (place model.Topology) {
 	if len(nodes) == 1 {
 		place.Node = nodes[0].Name
 	}
@@ -239,26 +240,26 @@ func reusesVolumes(st *v1alpha2.EtcdClusterStatus) bool {
 	return st.Recovery != nil && st.Recovery.ReusesVolumes
 }
 
-func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
+func (ro *RecoveryObserver) buildReuse() (r model.Reuse) {
 	st := &ro.cluster.Status
 	if st.Recovery == nil || ro.cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		return r
 	}
 	r.Recorded = reusesVolumes(st)
-	r.Volumes = plan.RankReusableVolumes(ro.reusableVolumes())
+	r.Volumes = recovery.RankReusableVolumes(ro.reusableVolumes())
 	r.Topologies = ro.volumeTopology
 	for _, m := range ro.members {
 		switch {
 		case m.Object.Spec.Subdirectory != "":
 			r.ReusedBy = append(r.ReusedBy, m.Object.Name)
-		case m.Pod != nil && shortageOf(m.Pod) == plan.LacksVolume:
+		case m.Pod != nil && shortageOf(m.Pod) == model.LacksVolume:
 			r.Volumeless = append(r.Volumeless, m.Object.Name)
 		}
 	}
 	return r
 }
 
-func (ro *RecoveryObserver) reusableVolumes() (all []plan.ReusableVolume) {
+func (ro *RecoveryObserver) reusableVolumes() (all []recovery.ReusableVolume) {
 	nodes := map[string]bool{}
 	zones := map[string]bool{}
 	for _, m := range ro.members {
@@ -271,7 +272,7 @@ func (ro *RecoveryObserver) reusableVolumes() (all []plan.ReusableVolume) {
 	leaderVolume := ptr.Deref(ro.cluster.Status.Recovery, v1alpha2.RecoveryStatus{}).LeaderVolume
 	for _, pvc := range ro.recoveredPVCs() {
 		place := ro.volumeTopology[pvc.Name]
-		all = append(all, plan.ReusableVolume{
+		all = append(all, recovery.ReusableVolume{
 			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), FailedBefore: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
 			OnMemberNode: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == leaderVolume,
 		})

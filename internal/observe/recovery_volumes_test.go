@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -26,7 +26,7 @@ func TestASweepIsCompleteAlthoughAProxyStillRuns(t *testing.T) {
 	s.recovery.recoveryPods = []*corev1.Pod{pod}
 	for _, code := range []int32{0, 1} {
 		endBesideProxy(pod, code)
-		if got := s.Recovery().unusedData(noon); len(got) != 1 || (got[0].Cleanup == plan.CleanupDone) != (code == 0) {
+		if got := s.Recovery().unusedData(noon); len(got) != 1 || (got[0].Cleanup == model.CleanupDone) != (code == 0) {
 			t.Errorf("after the exit code %d: %+v", code, got)
 		}
 	}
@@ -35,7 +35,7 @@ func TestASweepIsCompleteAlthoughAProxyStillRuns(t *testing.T) {
 func TestAKilledReaderIsReplacedAlthoughAProxyStillRuns(t *testing.T) {
 	for _, recovery := range []*v1alpha2.RecoveryStatus{nil, {Phase: v1alpha2.RecoveryChecking, Request: v1alpha2.RecoverySpec{Token: "t"}}} {
 		s := &State{Cluster: &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{Recovery: recovery}}}
-		source := s.Recovery().addSource("data-a", plan.OnVolume, resource.RestoreMemberData("data-a", "data"))
+		source := s.Recovery().addSource("data-a", model.OnVolume, resource.RestoreMemberData("data-a", "data"))
 		source.inspectionPod = resource.InspectionPod(s.Cluster, "reader", source.Restore, resource.AgentIntent{})
 		if s.Recovery().describePod(source.inspectionPod, noon).IsLeftover() {
 			t.Error("a reader is replaced before it has started")

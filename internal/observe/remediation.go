@@ -8,15 +8,15 @@ import (
 
 	"k8s.io/utils/ptr"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-func (s *State) buildRemediations(now time.Time) (attempts []plan.Attempt) {
+func (s *State) buildRemediations(now time.Time) (attempts []model.Attempt) {
 	for _, r := range s.Cluster.Status.Remedies {
-		attempts = append(attempts, plan.Attempt{
-			Step: plan.RemediationStep(r.Step), Member: r.Member, At: r.Time.Time, Ago: timeSince(r.Time.Time, now), Times: int(r.Attempts),
-			Before: r.Before, After: ptr.Deref(r.After, 0), Outcome: plan.Outcome(r.Outcome), LimitsHash: r.LimitsHash, BytesInUse: r.BytesInUse,
+		attempts = append(attempts, model.Attempt{
+			Step: model.RemediationStep(r.Step), Member: r.Member, At: r.Time.Time, Ago: timeSince(r.Time.Time, now), Times: int(r.Attempts),
+			Before: r.Before, After: ptr.Deref(r.After, 0), Outcome: model.Outcome(r.Outcome), LimitsHash: r.LimitsHash, BytesInUse: r.BytesInUse,
 		})
 	}
 	return attempts

@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -93,7 +93,7 @@ func (s *RequestSummary) setFromCondition(c *v1alpha2.EtcdCluster, condition *me
 		s.Message = condition.Message
 	case condition.Reason == v1alpha2.ReasonRecoveryRefused, hasNoEffect:
 		s.State = RequestNoEffect
-		s.Message = strings.TrimPrefix(condition.Message, plan.NoEffectPrefix) // the state says that already
+		s.Message = strings.TrimPrefix(condition.Message, model.NoEffectPrefix) // the state says that already
 	default:
 		s.Message = condition.Message
 	}

@@ -9,7 +9,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -17,7 +18,7 @@ import (
 const fieldResources = "resources"
 
 // setResize removes "resources" from the changes d if a running voter can be resized in place. It adds them if that resize has failed.
-func (ro *RolloutObserver) setResize(t templates, m *Member, p *plan.Member, d *resource.Changes, now time.Time) {
+func (ro *RolloutObserver) setResize(t templates, m *Member, p *model.Member, d *resource.Changes, now time.Time) {
 	_, p.ResizeInProgress = resource.ResizeOf(m.Object, m.Pod)
 	lacking := slices.Concat(d.Restart, d.Replace)
 	begun := p.ResizeInProgress && len(lacking) == 0
@@ -28,30 +29,30 @@ func (ro *RolloutObserver) setResize(t templates, m *Member, p *plan.Member, d *
 	if (p.Down && !begun) || !resource.DiffersOnlyInSize(m.Object.Spec.Resources, wanted) {
 		return
 	}
-	p.Resize = plan.ChooseResize(ro.resizeFacts(m, wanted, begun, now))
+	p.Resize = lifecycle.ChooseResize(ro.resizeFacts(m, wanted, begun, now))
 	d.Restart, d.Replace = rolloutFor(m.Object, p.Resize, begun)
 }
 
 // ignoreUnappliedResize keeps a failure of m from being blamed on resources that its Pod never got. They may be what fixes it.
-func ignoreUnappliedResize(m *Member, p *plan.Member) {
+func ignoreUnappliedResize(m *Member, p *model.Member) {
 	if p.ResizeInProgress && !p.PodOutdated && !resource.AsksForSize(m.Object, m.Pod) {
 		p.HasNewTemplate = false
 		p.HasNewExceptStorage = false
 	}
 }
 
-func keepsPod(m *Member, p *plan.Member) bool {
+func keepsPod(m *Member, p *model.Member) bool {
 	return p.RecordedVoter && !p.Leaving() && !p.Stopping() && !p.PodOutdated && resource.EtcdStatus(m.Pod) != nil
 }
 
 // rolloutFor returns the change that needs a restart or a replacement, if a resize cannot be done in place.
-func rolloutFor(o *v1alpha2.EtcdMember, r plan.Resize, begun bool) (restart, replace []string) {
+func rolloutFor(o *v1alpha2.EtcdMember, r model.Resize, begun bool) (restart, replace []string) {
 	field := fieldResources
 	if begun && r.Why != "" {
 		field += " (not in place: " + r.Why + ")"
 	}
 	switch {
-	case r.Phase != plan.ResizeByRollout:
+	case r.Phase != model.ResizeByRollout:
 		return nil, nil
 	case resource.CannotRestart(o):
 		return nil, []string{field}
@@ -59,14 +60,14 @@ func rolloutFor(o *v1alpha2.EtcdMember, r plan.Resize, begun bool) (restart, rep
 	return []string{field}, nil
 }
 
-func (ro *RolloutObserver) resizeFacts(m *Member, wanted corev1.ResourceRequirements, begun bool, now time.Time) plan.ResizeFacts {
-	f := plan.ResizeFacts{Method: plan.InPlaceOrRestart, Begun: begun, Refusal: resource.ResizeObstacle(m.Object, m.Pod, wanted)}
+func (ro *RolloutObserver) resizeFacts(m *Member, wanted corev1.ResourceRequirements, begun bool, now time.Time) lifecycle.ResizeFacts {
+	f := lifecycle.ResizeFacts{Method: model.InPlaceOrRestart, Begun: begun, Refusal: resource.ResizeObstacle(m.Object, m.Pod, wanted)}
 	if onDelete := ro.cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete; resource.IsAutoscaled(ro.cluster) {
-		f.Method = plan.AutomaticMethod(plan.ResizeMethod(ro.cluster.Status.Autoscaling.Method), desiredReplicas(ro.cluster), onDelete)
+		f.Method = lifecycle.AutomaticMethod(model.ResizeMethod(ro.cluster.Status.Autoscaling.Method), desiredReplicas(ro.cluster), onDelete)
 	} else if onDelete {
 		f.Refusal = "updateStrategy is OnDelete"
 	}
-	if !kube.IsReady(m.Pod) && (!m.Probe.Healthy || f.Method == plan.InPlaceOrRestart) { // etcd may serve beside a failing sidecar
+	if !kube.IsReady(m.Pod) && (!m.Probe.Healthy || f.Method == model.InPlaceOrRestart) { // etcd may serve beside a failing sidecar
 		f.UnreadyFor = timeSince(unreadySince(m.Pod, now), now)
 	}
 	if !begun {

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/autoscaler"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -35,12 +35,12 @@ func (o *Observer) readAutoscaler(ctx context.Context, from client.Reader, s *St
 	}
 }
 
-func (s *State) buildAutoscaling(now time.Time) *plan.Autoscaling {
+func (s *State) buildAutoscaling(now time.Time) *model.Autoscaling {
 	c := s.Cluster
 	if !c.Spec.VerticalAutoscaling {
 		return nil
 	}
-	a := &plan.Autoscaling{
+	a := &model.Autoscaling{
 		Autoscaler: s.Autoscaler.Autoscaler, SinceChange: s.Autoscaler.Age, NewPolicy: true,
 		Requests: amountsOf(resource.WithDefaultRequests(resource.ResourcesOf(c)).Requests), Limits: amountsOf(c.Spec.Resources.Limits),
 	}
@@ -64,9 +64,9 @@ func (s *State) buildAutoscaling(now time.Time) *plan.Autoscaling {
 
 // extraMemory compares the memory of m, which may have been raised after an OOM kill, with the desired memory. A withdrawn recommendation
 // does not count as a request for less.
-func (ro *RolloutObserver) extraMemory(m *Member) plan.ExtraMemory {
+func (ro *RolloutObserver) extraMemory(m *Member) model.ExtraMemory {
 	has := m.Object.Spec.Resources
-	e := plan.ExtraMemory{Marked: resource.KeepsMemory(m.Object)}
+	e := model.ExtraMemory{Marked: resource.KeepsMemory(m.Object)}
 	if !e.Marked && kube.IsReady(m.Pod) {
 		return e
 	}
@@ -85,7 +85,7 @@ func (ro *RolloutObserver) extraMemory(m *Member) plan.ExtraMemory {
 	return e
 }
 
-func amountsOf(list corev1.ResourceList) (a plan.Amounts) {
+func amountsOf(list corev1.ResourceList) (a model.Amounts) {
 	for i, name := range resource.Resizable {
 		a[i] = resource.Amount(name, list[name])
 	}

@@ -3,12 +3,12 @@ package observe
 import (
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // buildContainer returns whether the container of m can restart, and how far its restart is.
-func (s *State) buildContainer(m *Member, now time.Time) (c plan.Container) {
+func (s *State) buildContainer(m *Member, now time.Time) (c model.Container) {
 	if status := resource.EtcdStatus(m.Pod); status != nil {
 		c.Obstacle = resource.ContainerRestartObstacle(m.Pod)
 		c.HasRestarted = status.RestartCount > 0
@@ -23,21 +23,21 @@ func (s *State) buildContainer(m *Member, now time.Time) (c plan.Container) {
 }
 
 // restartPhase returns the progress of status.containerRestart. It uses no timestamps of the node, whose clock may be skewed.
-func (s *State) restartPhase(m *Member) plan.RestartPhase {
+func (s *State) restartPhase(m *Member) model.RestartPhase {
 	record := s.Cluster.Status.ContainerRestart
 	if !isRunning(m.Pod) || string(m.Pod.UID) != record.PodUID || resource.EtcdStatus(m.Pod).RestartCount != record.RestartCount {
-		return plan.ContainerEnded
+		return model.ContainerEnded
 	}
 	switch deadline, isWithdrawn := resource.ContainerRestartRequest(m.Pod); {
 	case !deadline.Equal(s.RestartDeadline()):
-		return plan.RestartPlanned
+		return model.RestartPlanned
 	case isWithdrawn:
-		return plan.RestartWithdrawn
+		return model.RestartWithdrawn
 	}
-	return plan.RestartRequested
+	return model.RestartRequested
 }
 
 // RestartDeadline returns until when the launcher may begin the restart in status.containerRestart.
 func (s *State) RestartDeadline() time.Time {
-	return s.Cluster.Status.ContainerRestart.Time.Add(plan.RestartWindow).Truncate(time.Second)
+	return s.Cluster.Status.ContainerRestart.Time.Add(model.RestartWindow).Truncate(time.Second)
 }

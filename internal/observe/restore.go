@@ -13,7 +13,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/inventory"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/revision"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -99,13 +100,13 @@ func (s *State) readSnapshot(ctx context.Context, from client.Reader, name strin
 // obstacle: callers would mistake a "not found" error for a missing cluster.
 func (s *State) findUsableSnapshot(
 	ctx context.Context, from client.Reader, name string, found *v1alpha2.MemberRestore,
-) (plan.Restore, error) {
+) (model.Restore, error) {
 	var snapshot v1alpha2.EtcdSnapshot
 	err := from.Get(ctx, types.NamespacedName{Namespace: s.Cluster.Namespace, Name: name}, &snapshot)
 	if client.IgnoreNotFound(err) != nil {
-		return plan.Restore{}, fmt.Errorf("get EtcdSnapshot %s: %w", name, err)
+		return model.Restore{}, fmt.Errorf("get EtcdSnapshot %s: %w", name, err)
 	}
-	source := plan.Source{Name: name}
+	source := bootstrap.Source{Name: name}
 	if err == nil {
 		source = snapshotSource(&snapshot)
 	}
@@ -123,8 +124,8 @@ func (s *State) findUsableSnapshot(
 	return usable, nil
 }
 
-func snapshotSource(s *v1alpha2.EtcdSnapshot) plan.Source {
-	source := plan.Source{
+func snapshotSource(s *v1alpha2.EtcdSnapshot) bootstrap.Source {
+	source := bootstrap.Source{
 		Name: s.Name, Found: true, Leaving: !s.DeletionTimestamp.IsZero(), Failed: s.Status.Phase == v1alpha2.SnapshotFailed,
 		Complete: s.Status.Phase == v1alpha2.SnapshotComplete && s.Status.Artifact != nil,
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -42,13 +42,13 @@ func (s *State) readChosenVolumes(ctx context.Context, apiReader client.Reader, 
 	return nil
 }
 
-func (s *State) orphanedMembers() (all []plan.PreviousMember) {
+func (s *State) orphanedMembers() (all []model.PreviousMember) {
 	for _, m := range s.previousMembers {
 		if resource.IsPreviousOrphan(m, s.Cluster.Name, s.Cluster.UID) {
-			all = append(all, plan.PreviousMember{Name: m.Name, Volume: resource.PVCNameOf(m), Voter: m.Status.IsVoter})
+			all = append(all, model.PreviousMember{Name: m.Name, Volume: resource.PVCNameOf(m), Voter: m.Status.IsVoter})
 		}
 	}
-	slices.SortFunc(all, func(a, b plan.PreviousMember) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(all, func(a, b model.PreviousMember) int { return cmp.Compare(a.Name, b.Name) })
 	return all
 }
 
@@ -77,10 +77,10 @@ func (ro *RecoveryObserver) describePreviousOwner(source *RecoverySource, pvc *c
 func (ro *RecoveryObserver) checkChosenVolume(source *RecoverySource) {
 	quota := resource.Quota(resource.OptionsOf(ro.cluster), resource.NewVolumeSize(ro.cluster))
 	switch {
-	case source.State != plan.Read || findNamed(ro.chosenPVCs, source.Name) == nil:
+	case source.State != model.Read || findNamed(ro.chosenPVCs, source.Name) == nil:
 	case source.isLocked && !source.InUse:
 		source.reject("a running etcd has locked it: stop that, and delete the Pod " + source.inspectionPod.Name)
-	case !plan.FitsQuota(source.Bytes, quota):
+	case !model.FitsQuota(source.Bytes, quota):
 		source.reject(fmt.Sprintf("its database has %d MiB, and the quota is %d MiB: raise storage.size and options.quotaBackendBytes",
 			source.Bytes>>20, quota>>20))
 	}

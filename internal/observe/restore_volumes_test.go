@@ -8,7 +8,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -41,8 +42,8 @@ func TestNewestRetainedVolumeIsChosenOnceNoneCanChange(t *testing.T) {
 			kubetest.Must(t, s.readChosenVolumes(t.Context(), live, []string{"a", "b"}))
 			kubetest.Must(t, s.readRecoverySources(t.Context(), live))
 			got := ""
-			if r := s.Recovery(); r.Sources[1].State == plan.Read {
-				newest, _ := r.buildRecovery(noon).NewestData()
+			if r := s.Recovery(); r.Sources[1].State == model.Read {
+				newest, _ := safety.NewestData(r.buildRecovery(noon))
 				at := r.FindRecoverySource(newest.Name).Restore.Source.PVC
 				got = at.ClaimName + "/" + at.SubPath
 			}

@@ -10,14 +10,15 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // RolloutObserver compares the members with the template that they should have. A template is the configuration that a rollout gives to
 // members: version, options, resources, scheduling and so on.
 type RolloutObserver struct {
-	choice   plan.RolloutChoice
+	choice   model.RolloutChoice
 	cluster  *v1alpha2.EtcdCluster
 	members  []*Member
 	classes  storageClasses
@@ -25,12 +26,12 @@ type RolloutObserver struct {
 
 	hasOrphanedMembers  bool // the cluster starts from the volumes of a previous cluster whose members still exist
 	allowsCustomization bool
-	ignored             plan.Condition
+	ignored             model.Condition
 	imageList           etcdversion.Images
 }
 
 // Rollout returns the observer for a choice that BuildCluster has returned.
-func (s *State) Rollout(choice plan.RolloutChoice) *RolloutObserver {
+func (s *State) Rollout(choice model.RolloutChoice) *RolloutObserver {
 	return &RolloutObserver{
 		choice: choice, cluster: s.Cluster, members: s.Members, classes: s.classes, checkPod: s.StartupCheck,
 		hasOrphanedMembers:  len(s.restoreSource.PreviousMembers) > 0,
@@ -81,8 +82,8 @@ func (t templates) isNew() bool {
 	return t.recorded != nil && resource.StartHash(t.desired) != resource.StartHash(*t.recorded)
 }
 
-func (ro *RolloutObserver) buildRollout(t templates, now time.Time) plan.Rollout {
-	r := plan.Rollout{
+func (ro *RolloutObserver) buildRollout(t templates, now time.Time) model.Rollout {
+	r := model.Rollout{
 		HasRecord:  t.recorded != nil,
 		IsUntested: t.isNew(),
 		OnDelete:   ro.cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
@@ -96,7 +97,7 @@ func (ro *RolloutObserver) buildRollout(t templates, now time.Time) plan.Rollout
 		r.WillRetry = f.RetryTime != nil
 		if r.WillRetry {
 			wait := f.RetryTime.Sub(now) // a longer wait than RefusedRetry comes from a clock that was ahead
-			r.RetryDue = wait <= 0 || wait > plan.RefusedRetry
+			r.RetryDue = wait <= 0 || wait > lifecycle.RefusedRetry
 			r.RetryAddsMember = r.RetryDue && slices.ContainsFunc(ro.members, ro.needsReplacementForSpec)
 		}
 	}
@@ -131,7 +132,7 @@ func (ro *RolloutObserver) needsReplacementForSpec(m *Member) bool {
 
 // setDifferences sets which settings m still lacks, and whether it gets them with a restart, with a replacement, or while it runs. Forced
 // changes, such as certificates and the peer URL, are applied even if updateStrategy is OnDelete.
-func (ro *RolloutObserver) setDifferences(t templates, m *Member, p *plan.Member, now time.Time) {
+func (ro *RolloutObserver) setDifferences(t templates, m *Member, p *model.Member, now time.Time) {
 	o := m.Object
 	t = t.forMember(o)
 	p.Memory = ro.extraMemory(m)
@@ -157,7 +158,7 @@ func (ro *RolloutObserver) setDifferences(t templates, m *Member, p *plan.Member
 }
 
 // forcedChanges returns why m needs a new Pod, apart from its settings.
-func (ro *RolloutObserver) forcedChanges(m *Member, p *plan.Member) (fields []string) {
+func (ro *RolloutObserver) forcedChanges(m *Member, p *model.Member) (fields []string) {
 	memory := m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if NextPeerURL(ro.cluster, m) != p.ConfiguredPeerURL || (memory && p.ConfiguredPeerURL != p.WantedPeerURL) {
 		fields = append(fields, "peerURL")
@@ -175,7 +176,7 @@ func (ro *RolloutObserver) forcedChanges(m *Member, p *plan.Member) (fields []st
 }
 
 // setChanges sets the differences d of o in p, and how the settings of o compare with the requested, the desired and the recorded template.
-func (t templates) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *plan.Member) {
+func (t templates) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *model.Member) {
 	p.CannotRestart = resource.CannotRestart(o)
 	if p.CannotRestart && p.PodOutdated {
 		d.Replace = append(d.Replace, "Pod settings")
@@ -224,7 +225,7 @@ func (t templates) lacksOnlyStorage(o *v1alpha2.EtcdMember) bool {
 }
 
 // setTimes sets how long m has been running or unready, how far it is behind the leader, and whether its failure is from an earlier Pod.
-func (s *State) setTimes(m *Member, p *plan.Member, now time.Time) {
+func (s *State) setTimes(m *Member, p *model.Member, now time.Time) {
 	if etcd := runningEtcdOf(m.Pod); etcd != nil {
 		p.UpFor = runningFor(m.Pod, etcd, now)
 	}

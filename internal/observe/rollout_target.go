@@ -9,19 +9,22 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Target returns the cluster with the template that its members should have now, as plan chooses it.
 func (ro *RolloutObserver) Target() *v1alpha2.EtcdCluster {
 	switch ro.choice.ChooseTemplate(ro.templateFacts()) {
-	case plan.RequestedTemplate:
+	case model.RequestedTemplate:
 		return ro.Requested()
-	case plan.SpecWithPreviousVersion:
+	case model.SpecWithPreviousVersion:
 		return ro.withPreviousVersion()
-	case plan.SpecWithoutCheckedSettings:
+	case model.SpecWithoutCheckedSettings:
 		return ro.withoutCheckedSettings()
-	case plan.SpecWithoutFailedSettings:
+	case model.SpecWithoutFailedSettings:
 		return resource.WithoutFailedSettings(ro.cluster)
 	default:
 		return ro.withRequestedSize(ro.withPreviousTemplate())
@@ -29,15 +32,15 @@ func (ro *RolloutObserver) Target() *v1alpha2.EtcdCluster {
 }
 
 // templateFacts builds a candidate template only if it can be chosen, because each one is a deep copy.
-func (ro *RolloutObserver) templateFacts() plan.TemplateFacts {
+func (ro *RolloutObserver) templateFacts() model.TemplateFacts {
 	isBlocked := ro.templateObstacle().Holds || !ro.passedStartupCheck()
-	return plan.TemplateFacts{
+	return model.TemplateFacts{
 		Rebootstrapping:  resource.IsRebootstrapping(ro.cluster),
 		LacksMutualTrust: lacksMutualTrust(ro.cluster),
 		TrialBlocked:     ro.isTrialBlocked(),
 		SpecBlocked:      isBlocked,
 
-		BegunWithPreviousVersion:    ro.choice.Version.Settings == plan.TargetCurrent && isGivenToMember(ro.members, ro.withPreviousVersion()),
+		BegunWithPreviousVersion:    ro.choice.Version.Settings == model.TargetCurrent && isGivenToMember(ro.members, ro.withPreviousVersion()),
 		BegunWithoutCheckedSettings: isBlocked && isGivenToMember(ro.members, ro.withoutCheckedSettings()),
 	}
 }
@@ -53,7 +56,7 @@ func (ro *RolloutObserver) isTrialBlocked() bool {
 
 // NewMember returns the EtcdMember for a new member or spare, with the template that the planner chooses. If a voter needed more memory
 // after an OOM kill, the new member gets it too.
-func (ro *RolloutObserver) NewMember(intent resource.MemberIntent, c plan.Cluster) *v1alpha2.EtcdMember {
+func (ro *RolloutObserver) NewMember(intent resource.MemberIntent, c model.Cluster) *v1alpha2.EtcdMember {
 	if from := intent.Restore; from != nil && from.OrEmpty {
 		intent.Restore = from.DeepCopy()
 		intent.Restore.OrEmpty = !c.ExpectsEarlierData()
@@ -62,7 +65,7 @@ func (ro *RolloutObserver) NewMember(intent resource.MemberIntent, c plan.Cluste
 		return resource.Member(ro.Target(), intent)
 	}
 	target := ro.Target()
-	if plan.GetsFormerSettings(c) || (intent.Spare && !plan.IsTargetTested(c)) {
+	if lifecycle.GetsFormerSettings(c) || (intent.Spare && !lifecycle.IsTargetTested(c)) {
 		target = ro.withRequestedSize(ro.withPreviousTemplate())
 	}
 	m := resource.Member(target, intent)
@@ -96,7 +99,7 @@ func (ro *RolloutObserver) withoutCheckedSettings() *v1alpha2.EtcdCluster {
 func (ro *RolloutObserver) withRequestedSize(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 	has := &c.Spec.Storage
 	asked := ro.cluster.Spec.Storage.DeepCopy()
-	if plan.CanGrowAhead(plan.Growth{
+	if space.CanGrowAhead(space.Growth{
 		Larger: has.Size.Cmp(asked.Size) < 0,
 		Moves:  has.Medium != asked.Medium || !ptr.Equal(has.StorageClassName, asked.StorageClassName),
 		NotExpandable: has.Medium == v1alpha2.StorageMediumMemory ||
@@ -111,7 +114,7 @@ func (ro *RolloutObserver) withRequestedSize(c *v1alpha2.EtcdCluster) *v1alpha2.
 // Requested returns the cluster as its spec asks for it. If members cannot have the requested version yet, they keep
 // their own, so that the other changes do not wait.
 func (ro *RolloutObserver) Requested() *v1alpha2.EtcdCluster {
-	if ro.choice.Version.Settings == plan.TargetSpecWithoutVersion {
+	if ro.choice.Version.Settings == model.TargetSpecWithoutVersion {
 		return ro.withPreviousVersion()
 	}
 	return ro.cluster

@@ -10,11 +10,13 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // buildSpace returns the size of the smallest volume of a member, and the quota that the spec allows on it.
-func (s *State) buildSpace() (space plan.Space) {
+func (s *State) buildSpace() (space model.Space) {
 	for _, m := range s.Members {
 		size := resource.UsableSize(m.Object)
 		if m.PVC != nil {
@@ -31,8 +33,8 @@ func (s *State) buildSpace() (space plan.Space) {
 }
 
 // buildHistory returns the newest revision, and the compaction that the operator has planned.
-func (s *State) buildHistory(now time.Time) plan.History {
-	h := plan.History{Revision: s.Revision(), Findings: s.compactions, BatchLimit: defaultCompactionBatch}
+func (s *State) buildHistory(now time.Time) model.History {
+	h := model.History{Revision: s.Revision(), Findings: s.compactions, BatchLimit: defaultCompactionBatch}
 	options := resource.OptionsOf(s.Cluster)
 	if options != nil {
 		h.HasRetention = options.AutoCompactionRetention != ""
@@ -93,16 +95,16 @@ func databaseSize(cluster *v1alpha2.EtcdCluster, members []*Member) (size int64)
 
 // quotaTooSmall returns an obstacle if the spec lowers the quota of a member so far that the database does not fit,
 // which would stop all writes. A quota that members already have is not an obstacle.
-func (ro *RolloutObserver) quotaTooSmall() plan.Condition {
+func (ro *RolloutObserver) quotaTooSmall() model.Condition {
 	recorded := ro.cluster.Status.Template
 	if recorded == nil || resource.TemplateHash(*recorded) == resource.TemplateHash(resource.Template(ro.cluster)) {
-		return plan.Condition{}
+		return model.Condition{}
 	}
 	quota := resource.Quota(resource.OptionsOf(ro.cluster), resource.NewVolumeSize(ro.cluster))
 	if !ro.lowersQuota(quota) {
-		return plan.Condition{}
+		return model.Condition{}
 	}
-	return plan.QuotaBelowDatabase(quota, databaseSize(ro.cluster, ro.members))
+	return space.QuotaBelowDatabase(quota, databaseSize(ro.cluster, ro.members))
 }
 
 // lowersQuota reports whether quota is below a member's current quota. A promoted spare has a slightly higher quota, which is ignored if
@@ -116,7 +118,7 @@ func (ro *RolloutObserver) lowersQuota(quota int64) bool {
 
 // outgrewQuota reports whether the database of m is near its quota, and a restart would give it a larger one. This happens
 // because a volume grows while etcd runs, but the quota that is derived from its size changes only at a restart.
-func outgrewQuota(m *Member, d plan.Disk) bool {
+func outgrewQuota(m *Member, d model.Disk) bool {
 	return !d.TooSmall && needsQuotaOf(m, m.Object.Spec.Storage.Size)
 }
 
@@ -125,7 +127,7 @@ func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
 	st := m.Probe.Status
 	quota := quotaOf(m)
 	possible := resource.Quota(m.Object.Spec.Options, volume)
-	return st != nil && !plan.FitsQuota(st.DBSize, quota) && quota < possible
+	return st != nil && !model.FitsQuota(st.DBSize, quota) && quota < possible
 }
 
 // setWALRetention sets which members keep few WAL files, now and after a restart.

@@ -8,7 +8,8 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -21,11 +22,11 @@ func TestSpaceIsThatOfTheSmallestVolume(t *testing.T) {
 	s.Members[0].Object.Spec.Storage.Size = apiresource.MustParse("2000")
 	pvc := &corev1.PersistentVolumeClaim{}
 	s.Members = append(s.Members, &Member{Object: s.Members[0].Object, PVC: pvc})
-	if got := s.buildSpace(); got != (plan.Space{Quota: 900, Volume: 2000}) {
+	if got := s.buildSpace(); got != (model.Space{Quota: 900, Volume: 2000}) {
 		t.Errorf("got %+v", got)
 	}
 	pvc.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1000")}
-	if got := s.buildSpace(); got != (plan.Space{Quota: 900, Volume: 1000}) {
+	if got := s.buildSpace(); got != (model.Space{Quota: 900, Volume: 1000}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -45,7 +46,7 @@ func TestQuotaWarningNeedsExplicitQuota(t *testing.T) {
 			s := stateWithNewVersion()
 			s.Members[0].Object.Spec.Storage.Size = apiresource.MustParse("1Gi")
 			s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: tc.quota}
-			if got := plan.QuotaNearVolumeSize(s.buildSpace()); got.Holds != tc.warned {
+			if got := space.QuotaNearVolumeSize(s.buildSpace()); got.Holds != tc.warned {
 				t.Errorf("got %+v", got)
 			}
 		})

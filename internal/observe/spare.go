@@ -8,7 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -32,8 +32,8 @@ func (s *State) membersAndSpares() []*Member {
 	return append(slices.Clip(s.Members), s.Spares...)
 }
 
-func (s *State) buildSpare(rollout *RolloutObserver, t templates, now time.Time) plan.Spare {
-	spare := plan.Spare{Wanted: s.Cluster.Spec.MemberReplacement.Spare, GracePeriod: resource.SpareGracePeriod(s.Cluster)}
+func (s *State) buildSpare(rollout *RolloutObserver, t templates, now time.Time) model.Spare {
+	spare := model.Spare{Wanted: s.Cluster.Spec.MemberReplacement.Spare, GracePeriod: resource.SpareGracePeriod(s.Cluster)}
 	if spare.Wanted {
 		spare.NeedsOwnZone = slices.ContainsFunc(s.Members, needsOwnZone)
 		spare.OnKarpenter = slices.ContainsFunc(s.Members, isOnKarpenter)
@@ -70,7 +70,7 @@ func summaryOf(cluster *v1alpha2.EtcdCluster, m *Member) v1alpha2.MemberSummary 
 }
 
 // downtimeOf returns for how long a voter has been unhealthy or unreachable, according to the status.
-func (s *State) downtimeOf(m *Member, now time.Time) (silence plan.Unreachability) {
+func (s *State) downtimeOf(m *Member, now time.Time) (silence model.Unreachability) {
 	summary := summaryOf(s.Cluster, m)
 	if since := summary.UnhealthySince; since != nil {
 		silence.UnhealthyFor = timeSince(since.Time, now)

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -63,7 +63,7 @@ func TestSpareHidesNeitherACrowdedZoneNorItsNode(t *testing.T) {
 		return func(n *corev1.Node) { n.Labels[corev1.LabelTopologyZone] = zone }
 	}
 	seen := observeOn(t, s, node("n1", in("a")), node("n2", in("a")), node("n3", in("b")), node("n4", in("c")))
-	if want := []plan.Topology{{Node: "n4", Zone: "c"}}; !slices.Equal(seen.FreeNodes, want) {
+	if want := []model.Topology{{Node: "n4", Zone: "c"}}; !slices.Equal(seen.FreeNodes, want) {
 		t.Errorf("got %v, want %v", seen.FreeNodes, want)
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // readSpareTopology reads on which nodes a new member or an unreachable one could run, and whether the spare blocks those nodes. It reads
@@ -31,9 +32,9 @@ func (o *Observer) readSpareTopology(ctx context.Context, volumes client.Reader,
 			continue
 		}
 		m.portable = slices.ContainsFunc(usable, func(node *corev1.Node) bool { return node.Name != m.Pod.Spec.NodeName })
-		m.hinderedBySpare = plan.No
+		m.hinderedBySpare = model.No
 		if slices.ContainsFunc(usable, func(node *corev1.Node) bool { return s.isBlockedBySpare(m.Pod, node) }) {
-			m.hinderedBySpare = plan.Yes
+			m.hinderedBySpare = model.Yes
 		}
 	}
 }
@@ -114,6 +115,6 @@ func isOnKarpenter(m *Member) bool {
 }
 
 // PlacesAvoidedBySpare returns where a new spare must not run.
-func PlacesAvoidedBySpare(c plan.Cluster) *v1alpha2.AvoidedPlaces {
-	return new(v1alpha2.AvoidedPlaces(plan.DomainsToAvoidForSpare(c)))
+func PlacesAvoidedBySpare(c model.Cluster) *v1alpha2.AvoidedPlaces {
+	return new(v1alpha2.AvoidedPlaces(lifecycle.DomainsToAvoidForSpare(c)))
 }

@@ -15,7 +15,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -92,7 +93,7 @@ func (s *State) WasStandby() bool {
 
 func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
 	overwrite := resource.OverwriteOf(s.Cluster)
-	t := plan.PromotionCheck{
+	t := bootstrap.PromotionCheck{
 		Name: s.Cluster.Name, Standby: SiteOf(s.Cluster), AuthOn: p.AuthEnabled, RootAccepted: p.RootAccepted,
 		ReplacesRoot: overwrite != "", ReplacesAll: overwrite == v1alpha2.OverwriteAll,
 	}
@@ -113,10 +114,10 @@ func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
 }
 
 // SiteOf returns the settings that are compared between a standby and its primary.
-func SiteOf(c *v1alpha2.EtcdCluster) plan.Site {
+func SiteOf(c *v1alpha2.EtcdCluster) bootstrap.Site {
 	options, _ := json.Marshal(cmp.Or(c.Spec.Options, &v1alpha2.EtcdOptions{})) //nolint:errchkjson // API types can always be encoded
 	size := resource.StorageForRestore(c).Size
-	site := plan.Site{Version: resource.WantedVersion(c), Options: string(options), VolumeSize: size.Value()}
+	site := bootstrap.Site{Version: resource.WantedVersion(c), Options: string(options), VolumeSize: size.Value()}
 	site.TLS, site.ClientCertificates = resource.WantsTLS(c, resource.ClientPlane)
 	site.OwnCA = site.TLS && c.Spec.TLS.Client.Auto != nil
 	if auth := c.Spec.Auth; auth != nil {
@@ -146,10 +147,10 @@ func standbyStatus(before *v1alpha2.StandbyStatus, answer task.FetchState, now t
 	return st
 }
 
-func (s *State) buildStandby() plan.Standby {
+func (s *State) buildStandby() model.Standby {
 	st := cmp.Or(s.Standby, &v1alpha2.StandbyStatus{})
 	comparison := cmp.Or(st.Comparison, &v1alpha2.StandbyComparison{})
-	standby := plan.Standby{
+	standby := model.Standby{
 		Wanted: resource.IsStandby(s.Cluster), Unstarted: s.IsUnstartedStandby(),
 		Promoted: s.Cluster.Status.Promotion != nil && resource.IsFirstBootstrap(s.Cluster), Paused: ptr.Deref(s.Cluster.Spec.Replicas, 1) == 0,
 		HasData: st.Reached != nil, Lag: time.Duration(st.LagSeconds) * time.Second, Problem: st.Message, DBSize: s.standbySize,

@@ -13,7 +13,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -54,8 +55,8 @@ func (ro *RolloutObserver) isCurrentCheck(hash, listedImage string) bool {
 	return hash == resource.StartupCheckHash(ro.Requested()) && listedImage == ro.ListedImage()
 }
 
-func (ro *RolloutObserver) buildStartupCheck(now time.Time) plan.StartupCheck {
-	r := plan.StartupCheck{
+func (ro *RolloutObserver) buildStartupCheck(now time.Time) model.StartupCheck {
+	r := model.StartupCheck{
 		Required: desiredReplicas(ro.cluster) > 0 && (ro.needsStartupCheck() || ro.hasUncheckedImage()) && ro.isTemplateAllowed(),
 		Version:  ro.Requested().Spec.Version,
 		Pod:      ro.startupCheckPod(now),
@@ -71,14 +72,14 @@ func (ro *RolloutObserver) buildStartupCheck(now time.Time) plan.StartupCheck {
 	return r
 }
 
-var startupResults = map[v1alpha2.RehearsalResult]plan.StartupResult{
-	v1alpha2.RehearsalPassed:    plan.StartupPassed,
-	v1alpha2.RehearsalFailed:    plan.StartupRefused,
-	v1alpha2.RehearsalPrevented: plan.StartupPrevented,
+var startupResults = map[v1alpha2.RehearsalResult]model.StartupResult{
+	v1alpha2.RehearsalPassed:    model.StartupPassed,
+	v1alpha2.RehearsalFailed:    model.StartupRefused,
+	v1alpha2.RehearsalPrevented: model.StartupPrevented,
 }
 
 // StartupCheckResult returns the value that stands for a result in the status.
-func StartupCheckResult(t plan.StartupResult) v1alpha2.RehearsalResult {
+func StartupCheckResult(t model.StartupResult) v1alpha2.RehearsalResult {
 	for recorded, result := range startupResults {
 		if result == t {
 			return recorded
@@ -89,12 +90,12 @@ func StartupCheckResult(t plan.StartupResult) v1alpha2.RehearsalResult {
 
 // templateObstacle returns why no member may get the template of the spec, whatever the startup check finds.
 // Holds is true if there is an obstacle.
-func (ro *RolloutObserver) templateObstacle() plan.Condition {
+func (ro *RolloutObserver) templateObstacle() model.Condition {
 	if conflict := ro.timerConflict(); conflict != "" {
-		return plan.Condition{Holds: true, Reason: v1alpha2.ReasonTimersTooFarApart, Message: conflict}
+		return model.Condition{Holds: true, Reason: v1alpha2.ReasonTimersTooFarApart, Message: conflict}
 	}
 	limit := ro.cluster.Spec.Resources.Limits.Memory()
-	if tiny := plan.MemoryLimitTooSmall(limit.String(), limit.Value()); tiny.Holds && ro.cluster.Status.Template != nil {
+	if tiny := lifecycle.MemoryLimitTooSmall(limit.String(), limit.Value()); tiny.Holds && ro.cluster.Status.Template != nil {
 		return tiny
 	}
 	return ro.quotaTooSmall()
@@ -103,11 +104,11 @@ func (ro *RolloutObserver) templateObstacle() plan.Condition {
 // timerConflict returns why members with the timers of the spec cannot work beside the existing ones, or an empty
 // string.
 func (ro *RolloutObserver) timerConflict() string {
-	of := func(name string, o *v1alpha2.EtcdOptions) plan.Timers {
+	of := func(name string, o *v1alpha2.EtcdOptions) lifecycle.Timers {
 		heartbeat, election := resource.Timers(o)
-		return plan.Timers{Of: name, Heartbeat: heartbeat, Election: election}
+		return lifecycle.Timers{Of: name, Heartbeat: heartbeat, Election: election}
 	}
-	var existing []plan.Timers
+	var existing []lifecycle.Timers
 	for _, m := range ro.members {
 		if ro.cluster.Status.Template == nil || m.Object.Spec.Removal != nil {
 			continue
@@ -117,15 +118,15 @@ func (ro *RolloutObserver) timerConflict() string {
 			existing = append(existing, of(m.Object.Name, ro.cluster.Status.Template.Options))
 		}
 	}
-	return plan.TimerConflict(of("", ro.cluster.Spec.Options), existing)
+	return lifecycle.TimerConflict(of("", ro.cluster.Spec.Options), existing)
 }
 
-func (ro *RolloutObserver) startupCheckPod(now time.Time) plan.StartupCheckPod {
+func (ro *RolloutObserver) startupCheckPod(now time.Time) model.StartupCheckPod {
 	pod := ro.checkPod
 	if pod == nil {
-		return plan.StartupCheckPod{}
+		return model.StartupCheckPod{}
 	}
-	p := plan.StartupCheckPod{
+	p := model.StartupCheckPod{
 		Exists:   true,
 		Deleting: pod.DeletionTimestamp != nil,
 		Current:  ro.isCurrentCheck(pod.Annotations[v1alpha2.AnnotationTemplate], resource.ListedImageOf(pod)),
@@ -136,8 +137,8 @@ func (ro *RolloutObserver) startupCheckPod(now time.Time) plan.StartupCheckPod {
 	}
 	check := kube.ResultOf(pod, resource.StartupCheckContainer)
 	p.Result, p.Message = startupResultOf(check)
-	p.EndedByNode = p.Result != plan.StartupPassed && p.Result != plan.StartupRefused && isDisrupted(pod)
-	if p.Result == plan.StartupUnknown {
+	p.EndedByNode = p.Result != model.StartupPassed && p.Result != model.StartupRefused && isDisrupted(pod)
+	if p.Result == model.StartupUnknown {
 		p.Obstacle = waitingReason(check)
 		p.SchedulerMessage = OneLine(kube.Unscheduled(pod))
 		p.Repelled = repelsOtherPods(ro.cluster)
@@ -166,27 +167,27 @@ func isDisrupted(pod *corev1.Pod) bool {
 const launcherExitCode = 45
 
 // startupResultOf returns what the result of its container means for a startup check.
-func startupResultOf(r kube.Result) (plan.StartupResult, string) {
+func startupResultOf(r kube.Result) (model.StartupResult, string) {
 	end := r.Exit
 	switch {
 	case r.Succeeded():
-		return plan.StartupPassed, ""
+		return model.StartupPassed, ""
 	case r.State != kube.Ended && r.State != kube.Prevented:
-		return plan.StartupUnknown, ""
+		return model.StartupUnknown, ""
 	case !resource.IsOwnContainer(r.Container):
-		return plan.StartupPrevented, fmt.Sprintf("the container %s, which the operator did not add, exited with code %d",
+		return model.StartupPrevented, fmt.Sprintf("the container %s, which the operator did not add, exited with code %d",
 			r.Container, end.ExitCode)
 	case end.Reason == "OOMKilled":
-		return plan.StartupRefused, "the container was OOM-killed: spec.resources is too small for etcd to start"
+		return model.StartupRefused, "the container was OOM-killed: spec.resources is too small for etcd to start"
 	}
 	var report struct{ Reason, Message string }
 	switch isReport := json.Unmarshal([]byte(end.Message), &report) == nil && report.Message != ""; {
 	case isReport && end.ExitCode == launcherExitCode:
-		return plan.StartupRefused, report.Message
+		return model.StartupRefused, report.Message
 	case isReport:
-		return plan.StartupPrevented, report.Message
+		return model.StartupPrevented, report.Message
 	}
-	return plan.StartupPrevented, OneLine(fmt.Sprintf("container %s exited with code %d: %s %s",
+	return model.StartupPrevented, OneLine(fmt.Sprintf("container %s exited with code %d: %s %s",
 		r.Container, end.ExitCode, end.Reason, end.Message))
 }
 

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -107,67 +107,67 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 	for _, tc := range []struct {
 		claim  string
 		change func(*corev1.Pod)
-		want   plan.StartupCheckPod
+		want   model.StartupCheckPod
 	}{
-		{"running", func(*corev1.Pod) {}, plan.StartupCheckPod{}},
-		{"being created", waiting("PodInitializing", ""), plan.StartupCheckPod{}},
-		{"etcd served", ended(0, "Completed", ""), plan.StartupCheckPod{Result: plan.StartupPassed}},
+		{"running", func(*corev1.Pod) {}, model.StartupCheckPod{}},
+		{"being created", waiting("PodInitializing", ""), model.StartupCheckPod{}},
+		{"etcd served", ended(0, "Completed", ""), model.StartupCheckPod{Result: model.StartupPassed}},
 		{"etcd refuses its settings", ended(45, "Error", `{"reason":"RehearsalFailed","message":"unknown flag","volume":""}`),
-			plan.StartupCheckPod{Result: plan.StartupRefused, Message: "unknown flag"}},
+			model.StartupCheckPod{Result: model.StartupRefused, Message: "unknown flag"}},
 		{"etcd does not serve in time",
 			ended(46, "Error",
 				`{"reason":"RehearsalLate","message":"etcd did not become ready within 1m0s","volume":""}`),
-			plan.StartupCheckPod{Result: plan.StartupPrevented, Message: "etcd did not become ready within 1m0s"}},
+			model.StartupCheckPod{Result: model.StartupPrevented, Message: "etcd did not become ready within 1m0s"}},
 		{"killed at its memory limit", ended(137, "OOMKilled", ""),
-			plan.StartupCheckPod{
-				Result: plan.StartupRefused, Message: "the container was OOM-killed: spec.resources is too small for etcd to start",
+			model.StartupCheckPod{
+				Result: model.StartupRefused, Message: "the container was OOM-killed: spec.resources is too small for etcd to start",
 			}},
 		{"the launcher fails", ended(1, "Error", "etcd-launcher: \n no"),
-			plan.StartupCheckPod{Result: plan.StartupPrevented, Message: "container rehearsal exited with code 1: Error etcd-launcher: no"}},
+			model.StartupCheckPod{Result: model.StartupPrevented, Message: "container rehearsal exited with code 1: Error etcd-launcher: no"}},
 		{"evicted", func(p *corev1.Pod) {
 			ended(137, "Error", "")(p)
 			p.Status.Reason = "Evicted"
-		}, plan.StartupCheckPod{
-			Result: plan.StartupPrevented, Message: "container rehearsal exited with code 137: Error ", EndedByNode: true,
+		}, model.StartupCheckPod{
+			Result: model.StartupPrevented, Message: "container rehearsal exited with code 137: Error ", EndedByNode: true,
 		}},
 		{"ended by its node", func(p *corev1.Pod) {
 			p.Status.Phase = corev1.PodFailed
 			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}}
-		}, plan.StartupCheckPod{EndedByNode: true}},
+		}, model.StartupCheckPod{EndedByNode: true}},
 		{"evicted after etcd has served", func(p *corev1.Pod) {
 			ended(0, "Completed", "")(p)
 			p.Status.Phase, p.Status.Reason = corev1.PodFailed, "Evicted"
-		}, plan.StartupCheckPod{Result: plan.StartupPassed}},
+		}, model.StartupCheckPod{Result: model.StartupPassed}},
 		{"image missing", waiting("ErrImagePull", "manifest unknown"),
-			plan.StartupCheckPod{Obstacle: "image etcd:v3.6.16: ErrImagePull: manifest unknown"}},
+			model.StartupCheckPod{Obstacle: "image etcd:v3.6.16: ErrImagePull: manifest unknown"}},
 		{"etcd served, and an injected sidecar still runs", func(p *corev1.Pod) {
 			ended(0, "Completed", "")(p)
 			p.Status.Phase = corev1.PodRunning
 			mesh := corev1.ContainerStatus{Name: "mesh", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
 			p.Status.ContainerStatuses = append([]corev1.ContainerStatus{mesh}, p.Status.ContainerStatuses...)
-		}, plan.StartupCheckPod{Result: plan.StartupPassed}},
+		}, model.StartupCheckPod{Result: model.StartupPassed}},
 		{"etcd served, and an injected sidecar failed", func(p *corev1.Pod) {
 			ended(0, "Completed", "")(p)
 			end := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1}}
 			p.Status.ContainerStatuses = append([]corev1.ContainerStatus{{Name: "mesh", State: end}}, p.Status.ContainerStatuses...)
-		}, plan.StartupCheckPod{Result: plan.StartupPassed}},
+		}, model.StartupCheckPod{Result: model.StartupPassed}},
 		{"an injected init container prevents the start", func(p *corev1.Pod) {
 			p.Status.Phase = corev1.PodFailed
 			end := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1}}
 			p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "mesh", State: end}}
-		}, plan.StartupCheckPod{
-			Result: plan.StartupPrevented, Message: "the container mesh, which the operator did not add, exited with code 1",
+		}, model.StartupCheckPod{
+			Result: model.StartupPrevented, Message: "the container mesh, which the operator did not add, exited with code 1",
 		}},
 		{"not schedulable", func(p *corev1.Pod) {
 			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "0/3 nodes"}}
-		}, plan.StartupCheckPod{SchedulerMessage: "0/3 nodes"}},
-		{"being deleted", func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: noon} }, plan.StartupCheckPod{Deleting: true}},
+		}, model.StartupCheckPod{SchedulerMessage: "0/3 nodes"}},
+		{"being deleted", func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: noon} }, model.StartupCheckPod{Deleting: true}},
 		{"deletion overdue", func(p *corev1.Pod) {
 			p.DeletionTimestamp, p.DeletionGracePeriodSeconds = &metav1.Time{Time: noon.Add(-time.Minute)}, new(int64(1))
-		}, plan.StartupCheckPod{Deleting: true, EndOverdueFor: time.Minute}},
+		}, model.StartupCheckPod{Deleting: true, EndOverdueFor: time.Minute}},
 		{"deletion forced, but blocked by a finalizer", func(p *corev1.Pod) {
 			p.DeletionTimestamp, p.DeletionGracePeriodSeconds = &metav1.Time{Time: noon.Add(-time.Minute)}, new(int64(0))
-		}, plan.StartupCheckPod{Deleting: true}},
+		}, model.StartupCheckPod{Deleting: true}},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
 			s := stateWithNewVersion()

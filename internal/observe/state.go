@@ -14,9 +14,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/compaction"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -30,7 +31,7 @@ type State struct {
 	Cluster *v1alpha2.EtcdCluster
 	Members []*Member // sorted by ordinal, without the spares
 	Spares  []*Member
-	Objects map[plan.ObjectKind]client.Object
+	Objects map[model.ObjectKind]client.Object
 
 	PreviousObjects []string // objects of a previous cluster of this name, as "Kind name"
 	PreviousOrphans []string // such objects without an owner, which are never garbage-collected
@@ -40,7 +41,7 @@ type State struct {
 	// Copies are Pods and EtcdMembers that were created from a backup or an export. CopiedVolumes are such volumes that no member uses.
 	Copies          []client.Object
 	CopiedVolumes   []string
-	NameConflicts   map[plan.ObjectKind]string      // foreign objects with a name that the cluster needs, as "Kind name"
+	NameConflicts   map[model.ObjectKind]string     // foreign objects with a name that the cluster needs, as "Kind name"
 	RetainedVolumes []*corev1.PersistentVolumeClaim // volumes that a previous cluster of this name retained
 	// isAdoptingLegacy is true while the operator adopts the cluster from version 0.5.
 	isAdoptingLegacy bool
@@ -71,21 +72,21 @@ type State struct {
 	rootVersion string // resource version of the Secret with these passwords, if etcd is known to accept one
 
 	// eligibleNodes are the nodes that accept a new member. They are read only if a member may have to move.
-	eligibleNodes []plan.Topology
+	eligibleNodes []model.Topology
 
 	// Restore is the snapshot that the first member starts from. It is nil if there is none, or if it cannot be used yet.
 	Restore       *v1alpha2.MemberRestore
-	restoreSource plan.Restore
+	restoreSource model.Restore
 	// Standby is how far a standby has followed its archive. It is nil for other clusters.
 	Standby          *v1alpha2.StandbyStatus
 	standbySize      int64 // of its database; 0 if it has not responded
 	standbyState     task.FetchState
-	standbyDistrusts bool // see plan.Standby
+	standbyDistrusts bool // see model.Standby
 
 	// clusterVersion is the version that the members have agreed on, empty if unknown. downgrading says whether etcd has a
 	// downgrade enabled.
 	clusterVersion string
-	downgrading    plan.Tristate
+	downgrading    model.Tristate
 	// snapshots (newest first) and schedules are read only if needed: for a minor upgrade, a defragmentation, a bootstrap or a recovery.
 	snapshots     []*v1alpha2.EtcdSnapshot
 	snapshotsRead bool
@@ -96,7 +97,7 @@ type State struct {
 
 	// allowsCustomization is the administrator's permission. ignored says why limitCustomization has changed the spec.
 	allowsCustomization bool
-	ignored             plan.Condition
+	ignored             model.Condition
 
 	QueriedAt         time.Time        // just before the members were queried
 	MemberList        *etcd.MemberList // nil if no voter could be queried
@@ -123,9 +124,9 @@ type Member struct {
 	lacksCertificate bool // its next Pod needs a certificate that does not exist
 	defragRequested  bool // an EtcdDefrag wants its database defragmented next
 
-	// See plan.Placement.
+	// See model.Placement.
 	portable        bool
-	hinderedBySpare plan.Tristate
+	hinderedBySpare model.Tristate
 }
 
 // ProbeResult is the result of the operator's status request and read on one member.
@@ -242,11 +243,11 @@ func (s *State) NewestClient() etcd.Client {
 }
 
 // Desired returns the object of this kind as it should be now.
-func (s *State) Desired(kind plan.ObjectKind, observed plan.Cluster) client.Object {
+func (s *State) Desired(kind model.ObjectKind, observed model.Cluster) client.Object {
 	switch kind {
-	case plan.HeadlessService:
+	case model.HeadlessService:
 		return resource.HeadlessService(s.Cluster)
-	case plan.ClientService:
+	case model.ClientService:
 		return s.clientService()
 	default:
 		if resource.IsJoining(s.Cluster) {
@@ -306,7 +307,7 @@ func (s *State) countPromotable() (n int) {
 	leader := s.Leader()
 	for _, m := range s.Members {
 		if st := m.Probe.Status; leader != nil && st != nil && st.Learner &&
-			plan.IsCaughtUp(st.RaftAppliedIndex, leader.Probe.Status.RaftIndex) {
+			lifecycle.IsCaughtUp(st.RaftAppliedIndex, leader.Probe.Status.RaftIndex) {
 			n++
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 func stateWithTLS(change func(*v1alpha2.EtcdCluster)) *State {
@@ -166,10 +166,10 @@ func TestMemberTargetHasTheMinimumPingIntervalOfTheMember(t *testing.T) {
 // The API server lists an evicted Pod in the status of the PodDisruptionBudget before it deletes the Pod.
 func TestEvictionCountsBeforePodIsDeleted(t *testing.T) {
 	s := healthyState()
-	s.Objects = map[plan.ObjectKind]client.Object{plan.DisruptionBudget: &policyv1.PodDisruptionBudget{
+	s.Objects = map[model.ObjectKind]client.Object{model.DisruptionBudget: &policyv1.PodDisruptionBudget{
 		Status: policyv1.PodDisruptionBudgetStatus{DisruptedPods: map[string]metav1.Time{s.Members[0].Object.Name: metav1.NewTime(noon)}},
 	}}
-	if BuildCluster(s, noon).Members[0].Presence != plan.PodEvicted {
+	if BuildCluster(s, noon).Members[0].Presence != model.PodEvicted {
 		t.Error("the eviction is ignored")
 	}
 }

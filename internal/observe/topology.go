@@ -13,7 +13,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -61,7 +62,7 @@ func (s *State) mightNeedMove() bool {
 func zoneOf(node *corev1.Node) string { return node.Labels[corev1.LabelTopologyZone] }
 
 // findEligibleNodes returns the nodes that accept a new member. It ignores their free capacity, which only the scheduler knows.
-func (s *State) findEligibleNodes(nodes []corev1.Node) (places []plan.Topology) {
+func (s *State) findEligibleNodes(nodes []corev1.Node) (places []model.Topology) {
 	members := s.withoutSpares() // a spare gives way to a new member
 	pod := resource.Pod(members[0].Object, resource.PodIntent{})
 	wanted := nodeaffinity.GetRequiredNodeAffinity(pod)
@@ -72,7 +73,7 @@ func (s *State) findEligibleNodes(nodes []corev1.Node) (places []plan.Topology) 
 			return m.Node != nil && m.Node.Name == node.Name
 		})
 		if err == nil && matches && !isTaken && isSchedulable(node, pod) {
-			places = append(places, plan.Topology{Node: node.Name, Zone: zoneOf(node)})
+			places = append(places, model.Topology{Node: node.Name, Zone: zoneOf(node)})
 		}
 	}
 	return places
@@ -100,7 +101,7 @@ func requiresOwnNode(pod *corev1.Pod) bool {
 }
 
 // setPlacement sets where m runs, whether its node is cordoned, and whether the status records that m is being replaced or moved.
-func (s *State) setPlacement(m *Member, p *plan.Member) {
+func (s *State) setPlacement(m *Member, p *model.Member) {
 	if m.Pod != nil {
 		p.Topology.Node = m.Pod.Spec.NodeName
 	}
@@ -109,15 +110,15 @@ func (s *State) setPlacement(m *Member, p *plan.Member) {
 	p.Confined = m.Object.Spec.Avoid != nil && m.Object.Spec.Avoid.Strict
 	if m.Node != nil {
 		p.Topology.Zone = zoneOf(m.Node)
-		p.Cordoned = plan.No
+		p.Cordoned = model.No
 		if kube.IsCordoned(m.Node) {
-			p.Cordoned = plan.Yes
+			p.Cordoned = model.Yes
 		}
 	}
 	for _, r := range s.Cluster.Status.Replacements {
 		if r.Member == p.Name && r.GivenUp == "" {
 			p.ReplacementRecorded = true
-			if plan.IsMove(r.Reason) {
+			if model.IsMove(r.Reason) {
 				p.MoveReason = r.Reason
 			}
 		}
@@ -125,7 +126,7 @@ func (s *State) setPlacement(m *Member, p *plan.Member) {
 }
 
 // AvoidedPlaces returns where a new member should not run, nil if it may run anywhere.
-func AvoidedPlaces(c plan.Cluster) *v1alpha2.AvoidedPlaces {
+func AvoidedPlaces(c model.Cluster) *v1alpha2.AvoidedPlaces {
 	if len(c.Avoid.Nodes)+len(c.Avoid.Zones) == 0 {
 		return nil
 	}
@@ -133,9 +134,9 @@ func AvoidedPlaces(c plan.Cluster) *v1alpha2.AvoidedPlaces {
 }
 
 // recentReplacements returns the replacements in the status that are recent enough to matter to the planner.
-func (s *State) recentReplacements(now time.Time) (recent []plan.RecentReplacement) {
+func (s *State) recentReplacements(now time.Time) (recent []model.RecentReplacement) {
 	for _, r := range s.Cluster.Status.Replacements {
-		if known := Replacement(r, now); known.IsRecent() {
+		if known := Replacement(r, now); lifecycle.IsRecentReplacement(known) {
 			known.Node = r.Node
 			known.HasSuccessor = s.LastOrdinal > r.LastOrdinal
 			recent = append(recent, known)
@@ -145,6 +146,6 @@ func (s *State) recentReplacements(now time.Time) (recent []plan.RecentReplaceme
 }
 
 // Replacement returns a recorded replacement as the planner sees it.
-func Replacement(r v1alpha2.ReplacementRecord, now time.Time) plan.RecentReplacement {
-	return plan.RecentReplacement{Member: r.Member, Reason: r.Reason, Ago: timeSince(r.Time.Time, now), GiveUpReason: r.GivenUp}
+func Replacement(r v1alpha2.ReplacementRecord, now time.Time) model.RecentReplacement {
+	return model.RecentReplacement{Member: r.Member, Reason: r.Reason, Ago: timeSince(r.Time.Time, now), GiveUpReason: r.GivenUp}
 }

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 func node(name string, change func(*corev1.Node)) *corev1.Node {
@@ -40,22 +40,22 @@ func TestFreePlacesAreNodesThatAcceptTheMember(t *testing.T) {
 		node("n5", taint(corev1.TaintEffectPreferNoSchedule)), node("n6", func(n *corev1.Node) { n.Labels["slow"] = "" }),
 		node("n7", func(n *corev1.Node) { n.Status.Conditions[0].Status = corev1.ConditionUnknown }),
 	)
-	if want := []plan.Topology{{Node: "n2", Zone: "a"}, {Node: "n5", Zone: "a"}}; !slices.Equal(seen.FreeNodes, want) {
+	if want := []model.Topology{{Node: "n2", Zone: "a"}, {Node: "n5", Zone: "a"}}; !slices.Equal(seen.FreeNodes, want) {
 		t.Errorf("got %v, want %v", seen.FreeNodes, want)
 	}
-	if m := seen.Members[0]; m.Cordoned != plan.Yes || m.Topology != (plan.Topology{Node: "n1", Zone: "a"}) {
+	if m := seen.Members[0]; m.Cordoned != model.Yes || m.Topology != (model.Topology{Node: "n1", Zone: "a"}) {
 		t.Errorf("the member is at %v, cordoned: %v", m.Topology, m.Cordoned)
 	}
 }
 
 func TestCordonedIsUnknownIfTheNodeObjectIsMissing(t *testing.T) {
-	if m := observeOn(t, healthyState()).Members[0]; m.Cordoned != plan.Unknown || m.Topology.Node != "n1" {
+	if m := observeOn(t, healthyState()).Members[0]; m.Cordoned != model.Unknown || m.Topology.Node != "n1" {
 		t.Errorf("the member is at %v, cordoned: %v", m.Topology, m.Cordoned)
 	}
 }
 
 // observeOn reads the placement of s from a fake API server with these Nodes, and returns the planner's input.
-func observeOn(t *testing.T, s *State, objects ...client.Object) plan.Cluster {
+func observeOn(t *testing.T, s *State, objects ...client.Object) model.Cluster {
 	t.Helper()
 	o := &Observer{Now: func() time.Time { return noon }, Global: kubetest.NewClient(objects...)}
 	o.readTopology(t.Context(), s)

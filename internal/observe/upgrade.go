@@ -17,7 +17,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -35,7 +36,7 @@ func (o *Observer) queryVersions(ctx context.Context, s *State, voter etcd.Clien
 	if version, err := voter.ClusterVersion(ctx); err == nil {
 		s.clusterVersion = version
 	}
-	if recordedDowngrade(s.Cluster) == nil || s.reportedDowngrade() != plan.Unknown {
+	if recordedDowngrade(s.Cluster) == nil || s.reportedDowngrade() != model.Unknown {
 		return
 	}
 	// etcd 3.5 shows that a downgrade is enabled only by refusing to validate another one.
@@ -43,9 +44,9 @@ func (o *Observer) queryVersions(ctx context.Context, s *State, voter etcd.Clien
 	lowest.Minor--
 	switch err := voter.ValidateDowngrade(ctx, lowest.String()); {
 	case err == nil:
-		s.downgrading = plan.No
+		s.downgrading = model.No
 	case errors.Is(err, etcd.ErrDowngrading):
-		s.downgrading = plan.Yes
+		s.downgrading = model.Yes
 	}
 }
 
@@ -87,25 +88,25 @@ func recordedDowngrade(cluster *v1alpha2.EtcdCluster) *v1alpha2.DowngradeStatus 
 }
 
 // reportedDowngrade returns whether the members' status shows an enabled downgrade. With etcd 3.5, it is always Unknown.
-func (s *State) reportedDowngrade() plan.Tristate {
-	enabled := plan.Unknown
+func (s *State) reportedDowngrade() model.Tristate {
+	enabled := model.Unknown
 	for _, m := range s.Members {
 		st := m.Probe.Status
 		if st == nil || minorOf(st.Version) == etcdversion.Minors[0].Of.MinorString() {
 			continue
 		}
 		if st.Downgrade != "" {
-			return plan.Yes
+			return model.Yes
 		}
-		enabled = plan.No
+		enabled = model.No
 	}
 	return enabled
 }
 
 // buildVersions returns what is known about versions. It checks the conditions for a change of the minor version only
 // while one is requested.
-func (s *State) buildVersions(now time.Time) plan.Versions {
-	v := plan.Versions{
+func (s *State) buildVersions(now time.Time) model.Versions {
+	v := model.Versions{
 		Wanted: s.Cluster.Spec.Version, Failed: hasTemplateFailed(s.Cluster), NeedsNewerEtcd: s.needsNewerEtcd(),
 		Enabled: cmp.Or(s.reportedDowngrade(), s.downgrading),
 		Cluster: cmp.Or(s.clusterVersion, s.Cluster.Status.ClusterVersion), OldestCluster: s.Cluster.Status.OldestClusterVersion,
@@ -114,16 +115,16 @@ func (s *State) buildVersions(now time.Time) plan.Versions {
 		v.LastCommon = t.Version
 	}
 	if consent := resource.MissingConsent(s.Cluster, s.StoredVersion); consent != "" {
-		v.Withheld = plan.WithheldDowngrade{Version: s.StoredVersion, Consent: v1alpha2.AnnotationAllowDowngrade + "=" + consent}
+		v.Withheld = model.WithheldDowngrade{Version: s.StoredVersion, Consent: v1alpha2.AnnotationAllowDowngrade + "=" + consent}
 	}
 	if d := recordedDowngrade(s.Cluster); d != nil {
-		v.Downgrade = plan.Downgrade{Target: d.Target, Phase: plan.DowngradePhase(d.Phase)}
+		v.Downgrade = model.Downgrade{Target: d.Target, Phase: model.DowngradePhase(d.Phase)}
 	}
 	for _, m := range s.Members {
 		if m.Object.Spec.Removal != nil {
 			continue
 		}
-		one := plan.MemberVersion{Name: m.Object.Name, Given: m.Object.Spec.Version}
+		one := model.MemberVersion{Name: m.Object.Name, Given: m.Object.Spec.Version}
 		if st := m.Probe.Status; st != nil {
 			one.Runs = st.Version
 			one.Storage = st.StorageVersion
@@ -175,17 +176,17 @@ func (s *State) isMinorChanging() bool {
 
 // setUpgradeConditions sets what a change of the minor version depends on: the lifetime of certificates, a recent comparison of the
 // members' data, the fullest database, and a recent snapshot.
-func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
+func (s *State) setUpgradeConditions(v *model.Versions, now time.Time) {
 	v.ListedPatch = s.listedPatch(cmp.Or(v.LastCommon, v.Cluster))
 	v.ShortLived = s.expiringCertificates(now)
-	var last plan.RecentComparison
+	var last upgrade.RecentComparison
 	if check := s.Cluster.Status.Consistency; check != nil && now.Sub(check.CheckedAt.Time) < maxCheckAge {
-		last = plan.RecentComparison{
+		last = upgrade.RecentComparison{
 			Exists: true, AllAgree: s.dataAgrees(), Message: check.Message,
 			Diverged: check.Verdict == v1alpha2.ConsistencyDiverged, Unclear: check.Verdict == v1alpha2.ConsistencyUnclear,
 		}
 	}
-	v.Compared = plan.CheckComparison(last, databaseSize(s.Cluster, s.Members))
+	v.Compared = upgrade.CheckComparison(last, databaseSize(s.Cluster, s.Members))
 	for _, m := range s.Members {
 		if st := m.Probe.Status; st != nil {
 			v.FullestDB = max(v.FullestDB, int(100*st.DBSize/quotaOf(m)))
@@ -280,7 +281,7 @@ func isRestorable(cluster *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot) bool 
 
 // buildUpgradeSnapshot returns the state of the snapshot that precedes a change of the minor version: taken recently, being taken, or
 // failed. It is wanted only if the cluster has snapshots or schedules.
-func (s *State) buildUpgradeSnapshot(now time.Time) (g plan.UpgradeSnapshot) {
+func (s *State) buildUpgradeSnapshot(now time.Time) (g model.UpgradeSnapshot) {
 	_, g.Wanted = usualSnapshotSpec(s.snapshots, s.schedules)
 	var taking *v1alpha2.EtcdSnapshot
 	for _, o := range s.snapshots {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -21,37 +21,37 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 	options := &v1alpha2.EtcdOptions{MaxTxnOps: new(int32(3))}
 	for _, tc := range []struct {
 		name      string
-		route     plan.RolloutTarget
+		route     model.RolloutTarget
 		change    func(*v1alpha2.EtcdMember)
 		unchecked bool   // the startup check has not passed
 		version   string // of the target
 		options   bool   // whether the target has the other changes of the spec
 	}{
 		// The member runs 3.6.14, and the spec asks for 3.6.16.
-		{"the version does not have to wait", plan.RolloutTarget{}, nil, false, "3.6.16", true},
-		{"only the version has to wait", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion}, nil, false, "3.6.14", true},
-		{"members need another patch first", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion, First: "3.6.15"}, nil, false, "3.6.15",
+		{"the version does not have to wait", model.RolloutTarget{}, nil, false, "3.6.16", true},
+		{"only the version has to wait", model.RolloutTarget{Settings: model.TargetSpecWithoutVersion}, nil, false, "3.6.14", true},
+		{"members need another patch first", model.RolloutTarget{Settings: model.TargetSpecWithoutVersion, First: "3.6.15"}, nil, false, "3.6.15",
 			true},
-		{"the version waits, and the options are not checked", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion}, nil, true, "3.6.14",
+		{"the version waits, and the options are not checked", model.RolloutTarget{Settings: model.TargetSpecWithoutVersion}, nil, true, "3.6.14",
 			false},
 		// If the wait is short, the options wait too, so that members restart only once. A change that a member already has goes on.
-		{"the version changes soon", plan.RolloutTarget{Settings: plan.TargetCurrent}, nil, false, "3.6.14", false},
-		{"the version changes soon, and a member has the new options", plan.RolloutTarget{Settings: plan.TargetCurrent},
+		{"the version changes soon", model.RolloutTarget{Settings: model.TargetCurrent}, nil, false, "3.6.14", false},
+		{"the version changes soon, and a member has the new options", model.RolloutTarget{Settings: model.TargetCurrent},
 			func(m *v1alpha2.EtcdMember) {
 				m.Spec.Options = options
 			}, false, "3.6.14", true},
-		{"the settings are rolled back", plan.RolloutTarget{Settings: plan.TargetLastCommon}, nil, false, "3.6.14", false},
+		{"the settings are rolled back", model.RolloutTarget{Settings: model.TargetLastCommon}, nil, false, "3.6.14", false},
 		// Without a way back, members keep the settings of the newest member while those of the spec have to wait.
-		{"no rollback is possible, and the options are not checked", plan.RolloutTarget{CannotRollBack: true}, func(m *v1alpha2.EtcdMember) {
+		{"no rollback is possible, and the options are not checked", model.RolloutTarget{CannotRollBack: true}, func(m *v1alpha2.EtcdMember) {
 			m.Spec.Version = "3.6.16"
 		}, true, "3.6.16", false},
-		{"no rollback is possible, and a member is newer than the spec", plan.RolloutTarget{
-			CannotRollBack: true, Settings: plan.TargetSpecWithoutVersion,
+		{"no rollback is possible, and a member is newer than the spec", model.RolloutTarget{
+			CannotRollBack: true, Settings: model.TargetSpecWithoutVersion,
 		}, func(m *v1alpha2.EtcdMember) { m.Spec.Version = "3.7.3" }, false, "3.7.3", true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := stateWithNewVersion()
-			choice := plan.RolloutChoice{Version: tc.route}
+			choice := model.RolloutChoice{Version: tc.route}
 			s.Cluster.Spec.Options = options
 			if tc.change != nil {
 				tc.change(s.Members[0].Object)
@@ -71,7 +71,7 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 // If the startup check fails or takes long, members get the settings that it does not cover. Until then these settings wait for the check,
 // so that members restart only once. Here the spec changes version, options and resources, which the check covers, and the placement.
 func TestSettingsThatTheStartupCheckDoesNotCoverGoAheadIfItIsDelayed(t *testing.T) {
-	var choice plan.RolloutChoice
+	var choice model.RolloutChoice
 	spread := []corev1.TopologySpreadConstraint{{TopologyKey: "zone"}}
 	for _, tc := range []struct {
 		name   string
@@ -96,7 +96,7 @@ func TestSettingsThatTheStartupCheckDoesNotCoverGoAheadIfItIsDelayed(t *testing.
 			s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{MaxTxnOps: new(int32(3))}
 			s.Cluster.Spec.TopologySpreadConstraints = spread
 			s.Cluster.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("1Gi")}
-			choice = plan.RolloutChoice{}
+			choice = model.RolloutChoice{}
 			tc.change(s)
 			got := s.Rollout(choice).Target().Spec
 			if got.Version != "3.6.14" || got.Options != nil || got.Resources.Limits != nil {
@@ -128,13 +128,13 @@ func TestUpgradeSnapshotReportsTheMessageOfItsReadyCondition(t *testing.T) {
 // The spec asks for a new version, which has to wait, and for larger volumes. The size goes ahead only if the existing volumes can be
 // expanded, and if it cannot be the cause of a failed rollout. Otherwise the target keeps the former size, which is unset here.
 func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
-	var choice plan.RolloutChoice
+	var choice model.RolloutChoice
 	for _, tc := range []struct {
 		name   string
 		change func(*State)
 		grows  bool
 	}{
-		{"the version changes soon", func(*State) { choice.Version.Settings = plan.TargetCurrent }, true},
+		{"the version changes soon", func(*State) { choice.Version.Settings = model.TargetCurrent }, true},
 		{"etcd refuses the options", func(s *State) { s.recordStartupCheck(v1alpha2.RehearsalFailed) }, true},
 		{"a member failed to start with the new settings", func(s *State) {
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{
@@ -157,7 +157,7 @@ func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
 			}
 			s.classes = map[string]class{"fast": classExpands}
 			s.Cluster.Spec.Storage.Size = apiresource.MustParse("8Gi")
-			choice = plan.RolloutChoice{}
+			choice = model.RolloutChoice{}
 			tc.change(s)
 			if got := s.Rollout(choice).Target().Spec; got.Version != "3.6.14" || got.Storage.Size.IsZero() == tc.grows {
 				t.Errorf("the target has version %s and a volume of %s", got.Version, &got.Storage.Size)

@@ -18,7 +18,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -118,12 +118,12 @@ func needsOtherSize(m *Member, volume resource.VolumeSize, wanted apiresource.Qu
 }
 
 // diskState compares the volume of m with the size that it should have.
-func (classes storageClasses) diskState(target *v1alpha2.EtcdCluster, m *Member, now time.Time) plan.Disk {
+func (classes storageClasses) diskState(target *v1alpha2.EtcdCluster, m *Member, now time.Time) model.Disk {
 	if m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
-		return plan.Disk{}
+		return model.Disk{}
 	}
 	size := resource.SizeOf(m.PVC, target.Spec.Storage.Size)
-	d := plan.Disk{
+	d := model.Disk{
 		TooSmall:      size.IsTooSmall(),
 		NotRequested:  needsOtherSize(m, size, target.Spec.Storage.Size),
 		NotExpandable: !classes.canExpand(target, m),
@@ -150,7 +150,7 @@ func (classes storageClasses) diskState(target *v1alpha2.EtcdCluster, m *Member,
 
 // restartOnlyChanges lists settings that the EtcdMember already has, but that take effect only at the next start of its
 // Pod.
-func restartOnlyChanges(m *Member, d plan.Disk) (lacking []string) {
+func restartOnlyChanges(m *Member, d model.Disk) (lacking []string) {
 	if d.ExpandsAtRestart {
 		lacking = append(lacking, "volume (grows at a restart)")
 	}
@@ -171,7 +171,7 @@ func growsAtRestart(m *Member, now time.Time) bool {
 }
 
 // wrongOwners lists the volumes whose owner references do not match the cluster's persistentVolumeClaimRetentionPolicy.
-func (s *State) wrongOwners() (differing []plan.Ownership) {
+func (s *State) wrongOwners() (differing []model.Ownership) {
 	pvcs := slices.Clone(s.SetAside)
 	for _, m := range s.membersAndSpares() {
 		if m.PVC != nil {
@@ -183,7 +183,7 @@ func (s *State) wrongOwners() (differing []plan.Ownership) {
 		ours := pvc.DeletionTimestamp == nil && !resource.IsCopy(pvc) &&
 			(resource.IsOwnedPVC(pvc, s.Cluster.UID) || s.inheritedOwner(pvc) != nil)
 		if ours && retain != resource.IsRetained(pvc) {
-			differing = append(differing, plan.Ownership{Volume: pvc.Name, Retain: retain})
+			differing = append(differing, model.Ownership{Volume: pvc.Name, Retain: retain})
 		}
 	}
 	return differing

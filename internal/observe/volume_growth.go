@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -38,14 +39,14 @@ func (s *State) setVolumeGrowth(c *plan.Facts, now time.Time) {
 	}
 }
 
-func (s *State) growingVolume(m *Member, now time.Time) plan.GrowingVolume {
+func (s *State) growingVolume(m *Member, now time.Time) model.GrowingVolume {
 	size := resource.SizeOf(m.PVC, resource.RequestedSize(m.Object))
 	usable := resource.UsableSize(m.Object)
 	if size.Capacity.IsZero() {
-		return plan.GrowingVolume{}
+		return model.GrowingVolume{}
 	}
 	name := className(m.PVC)
-	v := plan.GrowingVolume{
+	v := model.GrowingVolume{
 		Member: m.Object.Name, Usable: usable.Value(), Requested: size.Desired.Value(), Capacity: size.Capacity.Value(),
 		MaxWALSize:    resource.MaxWALBytes(m.Pod),
 		NotExpandable: name == "" || s.classes[name] == classNotExpandable || s.classes[name] == classGone,

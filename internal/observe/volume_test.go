@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // Each claim is bound and has a capacity of 1Gi, unless the case changes that.
@@ -23,19 +23,20 @@ func TestDiskState(t *testing.T) {
 		requested, wanted string // the size in the EtcdMember, and the size in the EtcdCluster
 		class             class
 		change            func(*corev1.PersistentVolumeClaim)
-		want              plan.Disk
+		want              model.Disk
 	}{
 		"a volume of the wanted size": {requested: "1Gi", wanted: "1Gi"},
 		"a volume larger than wanted": {requested: "1Gi", wanted: "512Mi"},
 		"an expansion that was not requested yet": {
-			requested: "1Gi", wanted: "2Gi", class: classExpands, want: plan.Disk{TooSmall: true, NotRequested: true, Progress: "it has 1Gi of 2Gi"},
+			requested: "1Gi", wanted: "2Gi", class: classExpands,
+			want: model.Disk{TooSmall: true, NotRequested: true, Progress: "it has 1Gi of 2Gi"},
 		},
 		"an expansion that was requested": {
-			requested: "2Gi", wanted: "2Gi", class: classExpands, want: plan.Disk{TooSmall: true, Progress: "it has 1Gi of 2Gi"},
+			requested: "2Gi", wanted: "2Gi", class: classExpands, want: model.Disk{TooSmall: true, Progress: "it has 1Gi of 2Gi"},
 		},
 		"a StorageClass that does not allow expansion": {
 			requested: "1Gi", wanted: "2Gi", class: classNotExpandable,
-			want: plan.Disk{TooSmall: true, NotRequested: true, NotExpandable: true, Progress: "it has 1Gi of 2Gi"},
+			want: model.Disk{TooSmall: true, NotRequested: true, NotExpandable: true, Progress: "it has 1Gi of 2Gi"},
 		},
 		"a volume of unknown size": {
 			requested: "1Gi", wanted: "1Gi", class: classNotExpandable, change: func(c *corev1.PersistentVolumeClaim) { c.Status.Capacity = nil },
@@ -45,7 +46,7 @@ func TestDiskState(t *testing.T) {
 			change: func(c *corev1.PersistentVolumeClaim) { c.DeletionTimestamp = new(metav1.NewTime(now)) },
 		},
 		"a volume that does not exist yet": {
-			requested: "1Gi", wanted: "2Gi", want: plan.Disk{NotRequested: true},
+			requested: "1Gi", wanted: "2Gi", want: model.Disk{NotRequested: true},
 			change: func(c *corev1.PersistentVolumeClaim) { c.Status = corev1.PersistentVolumeClaimStatus{} },
 		},
 	} {

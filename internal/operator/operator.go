@@ -26,7 +26,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/controller/splitbrain"
 	"github.com/cozystack/etcd-operator/internal/controller/tokenkey"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/refusal"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
@@ -98,7 +98,7 @@ func (o *Operator) wireMembers(s Settings, d Dependencies) {
 		EtcdImages:   s.EtcdImages,
 		Replacements: o.newLimiter(s.Limits.Replacements, cluster.RunningReplacements),
 		Rollouts:     o.newLimiter(s.Limits.Rollouts, cluster.RunningRollouts),
-		Moves:        o.newLimiter(plan.MaxMoves, cluster.RunningMoves),
+		Moves:        o.newLimiter(lifecycle.MaxMoves, cluster.RunningMoves),
 
 		ShutdownDelay: s.ShutdownDelay, DefaultNetworkPolicy: s.OperatorPods != nil, Refusals: o.refusals,
 	}

@@ -4,51 +4,53 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Assessment has the conclusions that steps need to build Kubernetes objects.
-type Assessment struct {
-	Avoid              AvoidedDomains // where a new member should not run
-	ReservesDisruption bool           // a ready voter is about to stop responding, so the PDB allows one eviction less
-	HoldsEvictions     bool           // drains have to wait for a move, so the PDB allows no eviction
-}
-
 // Facts is a Cluster as package observe has read it: its members have Findings, but none is marked as lost yet. Assess does that. Facts is
 // a separate type, so that no rule, invariant or condition can be called before Assess.
-type Facts Cluster
+type Facts model.Cluster
 
 // Assess draws the conclusions that Next, the conditions, the other controllers and the plugin share: which members are lost, which
 // remediations have helped, which members need a restart to get more space, and the Assessment.
-func Assess(f Facts) Cluster {
-	c := f.withMembersJudged().WithRemediationsJudged().WithRestartsForSpace()
-	c.Members = withStuckJudged(c)
+func Assess(f Facts) model.Cluster {
+	c := space.WithRestartsForSpace(lifecycle.WithRemediationsJudged(f.withMembersJudged()))
+	c.Members = lifecycle.WithStuckJudged(c)
 	if c.Spare.IsReady() {
-		c.Members = withVanishedLost(c)
+		c.Members = lifecycle.WithVanishedLost(c)
 	}
-	c.Avoid = DomainsToAvoid(c)
-	c.ReservesDisruption = ExpectsDisruption(c)
-	c.HoldsEvictions = HoldsEvictions(c)
+	c.Avoid = lifecycle.DomainsToAvoid(c)
+	c.ReservesDisruption = space.ExpectsDisruption(c)
+	c.HoldsEvictions = lifecycle.HoldsEvictions(c)
 	return c
 }
 
 // RolloutTarget chooses the version that members get now. Package observe needs it early, to compare each member with it.
-func (f Facts) RolloutTarget() RolloutTarget { return ChooseRolloutTarget(f.withMembersJudged()) }
+func (f Facts) RolloutTarget() model.RolloutTarget {
+	return upgrade.ChooseRolloutTarget(f.withMembersJudged())
+}
 
 // IsTargetTested reports whether a spare may get the configuration that is being rolled out.
-func (f Facts) IsTargetTested() bool { return IsTargetTested(f.withMembersJudged()) }
+func (f Facts) IsTargetTested() bool { return lifecycle.IsTargetTested(f.withMembersJudged()) }
 
 // SkipsStartupCheck reports whether the settings that the startup check does not cover roll out without it.
-func (f Facts) SkipsStartupCheck() bool { return StartupCheckTakesLong(f.withMembersJudged()) }
+func (f Facts) SkipsStartupCheck() bool {
+	return lifecycle.StartupCheckTakesLong(f.withMembersJudged())
+}
 
-func (f Facts) withMembersJudged() Cluster {
-	c := Cluster(f)
+func (f Facts) withMembersJudged() model.Cluster {
+	c := model.Cluster(f)
 	c.Members = judgeMembers(f.Members)
 	c.Spare.Members = judgeMembers(f.Spare.Members)
 	return c
 }
 
-func judgeMembers(observed []Member) []Member {
+func judgeMembers(observed []model.Member) []model.Member {
 	members := slices.Clone(observed)
 	for i, m := range members {
 		if m.Findings != nil {
@@ -59,10 +61,10 @@ func judgeMembers(observed []Member) []Member {
 }
 
 // judgeMember replaces the Findings of m by their consequences.
-func judgeMember(m Member) Member {
+func judgeMember(m model.Member) model.Member {
 	found := *m.Findings
 	m.Findings = nil
-	m = m.withFindings(found)
+	m = safety.WithFindings(m, found)
 	switch m.LossReason {
 	case "":
 		m.Problem = found.ProbeProblem
@@ -73,7 +75,7 @@ func judgeMember(m Member) Member {
 	m.Problem = cmp.Or(m.Problem, found.PodPending)
 	if m.ReplacementRequested {
 		m.OnlyRequested = m.Problem == ""
-		m.Problem = cmp.Or(m.Problem, problemRequested)
+		m.Problem = cmp.Or(m.Problem, lifecycle.ProblemRequested)
 	}
 	return m
 }

@@ -4,10 +4,12 @@ import (
 	"fmt"
 
 	"github.com/cockroachdb/datadriven"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // parseOrigin parses arguments about a previous cluster with data. The EtcdCluster is prod/demo, with the UID u2.
-func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
+func parseOrigin(c *model.Cluster, a datadriven.CmdArg) bool {
 	c.Origin.Namespace, c.Origin.Name, c.Origin.UID = "prod", "demo", "u2"
 	switch a.Key {
 	case "copied":
@@ -17,7 +19,7 @@ func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
 	case "orphaned":
 		c.Origin.HasOwnerlessObjects = true
 	case "bootstrap":
-		c.Origin.Bootstrap = BootstrapKind(a.Vals[0])
+		c.Origin.Bootstrap = model.BootstrapKind(a.Vals[0])
 	case "earlier-archives":
 		c.Origin.Archives = a.Vals
 	case "start-with-error":
@@ -29,7 +31,8 @@ func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
 	case "retained-volumes", "older-volumes": // each argument adds a previous cluster
 		created := fmt.Sprintf("2027-01-0%dT00:00:00Z", 9-len(c.Origin.PreviousClusters))
 		c.Origin.RetainedVolumes = append(c.Origin.RetainedVolumes, a.Vals...)
-		c.Origin.PreviousClusters = append(c.Origin.PreviousClusters, PreviousCluster{created, a.Vals, a.Key == "retained-volumes"})
+		c.Origin.PreviousClusters = append(c.Origin.PreviousClusters,
+			model.PreviousCluster{Created: created, Volumes: a.Vals, OfLastMembers: a.Key == "retained-volumes"})
 	case "start-with":
 		c.Origin.Choice = a.Vals[0]
 	default:

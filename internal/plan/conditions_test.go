@@ -3,15 +3,18 @@ package plan
 import (
 	"testing"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 func TestWhenAClusterIsDegraded(t *testing.T) {
-	well := Member{Role: Voter, Health: Serves, Ready: true}
-	requested, silent, broken := well, Member{Role: Voter}, Member{Role: Voter, Damage: DataUnusable, Lost: true}
-	requested.ReplacementRequested, requested.Problem = true, problemRequested
-	refused := Member{Name: "a", Role: Voter, LossReason: "PodRefused", Problem: "PodRefused: exceeded quota"}
+	well := model.Member{Role: model.Voter, Health: model.Serves, Ready: true}
+	requested, silent, broken := well, model.Member{Role: model.Voter}, model.Member{Role: model.Voter, Damage: model.DataUnusable, Lost: true}
+	requested.ReplacementRequested, requested.Problem = true, lifecycle.ProblemRequested
+	refused := model.Member{Name: "a", Role: model.Voter, LossReason: "PodRefused", Problem: "PodRefused: exceeded quota"}
 	for claim, tc := range map[string]struct {
-		members  []Member
+		members  []model.Member
 		size     int  // spec.replicas; 0 pauses the cluster
 		unformed bool // the cluster has no ID yet
 		growing  bool // the last step was just now, so the progress deadline has not passed
@@ -19,27 +22,27 @@ func TestWhenAClusterIsDegraded(t *testing.T) {
 		message  string
 		degraded bool
 	}{
-		"all members are healthy":                        {members: []Member{well, well, well}, size: 3, reason: "AllMembersHealthy"},
-		"a healthy member has to be replaced on request": {members: []Member{well, well, requested}, size: 3, reason: "AllMembersHealthy"},
+		"all members are healthy":                        {members: []model.Member{well, well, well}, size: 3, reason: "AllMembersHealthy"},
+		"a healthy member has to be replaced on request": {members: []model.Member{well, well, requested}, size: 3, reason: "AllMembersHealthy"},
 		"one of three members is missing": {
-			members: []Member{well, well}, size: 3, reason: "ToleranceReduced", degraded: true,
+			members: []model.Member{well, well}, size: 3, reason: "ToleranceReduced", degraded: true,
 			message: "2 of 3 voters are healthy: the cluster tolerates 0 more failures instead of 1",
 		},
 		"one of three members does not answer": {
-			members: []Member{well, well, silent}, size: 3, reason: "ToleranceReduced", degraded: true,
+			members: []model.Member{well, well, silent}, size: 3, reason: "ToleranceReduced", degraded: true,
 			message: "2 of 3 voters are healthy: the cluster tolerates 0 more failures instead of 1",
 		},
-		"the cluster grows":          {members: []Member{well}, size: 3, growing: true, reason: "AllMembersHealthy"},
+		"the cluster grows":          {members: []model.Member{well}, size: 3, growing: true, reason: "AllMembersHealthy"},
 		"no member is left":          {size: 1, reason: "ToleranceReduced", degraded: true, message: "0 of 1 voters are healthy"},
-		"a member has lost its data": {members: []Member{well, well, broken}, size: 3, reason: "MembersBroken", degraded: true},
-		"no member has ever started": {members: []Member{silent}, size: 1, unformed: true, reason: "BootstrapFailed", degraded: true},
+		"a member has lost its data": {members: []model.Member{well, well, broken}, size: 3, reason: "MembersBroken", degraded: true},
+		"no member has ever started": {members: []model.Member{silent}, size: 1, unformed: true, reason: "BootstrapFailed", degraded: true},
 		"Kubernetes refuses the first member": {
-			members: []Member{refused}, size: 1, unformed: true, growing: true, reason: "Bootstrapping", degraded: true,
+			members: []model.Member{refused}, size: 1, unformed: true, growing: true, reason: "Bootstrapping", degraded: true,
 			message: "the cluster has not formed yet; a: PodRefused: exceeded quota",
 		},
-		"the cluster is paused": {members: []Member{silent}, reason: "AllMembersHealthy"},
+		"the cluster is paused": {members: []model.Member{silent}, reason: "AllMembersHealthy"},
 	} {
-		c := Cluster{Want: tc.size, Members: tc.members, ClusterID: 1, SinceLastStep: time.Hour, ProgressDeadline: time.Minute}
+		c := model.Cluster{Want: tc.size, Members: tc.members, ClusterID: 1, SinceLastStep: time.Hour, ProgressDeadline: time.Minute}
 		if tc.growing {
 			c.SinceLastStep = 0
 		}
@@ -55,13 +58,13 @@ func TestWhenAClusterIsDegraded(t *testing.T) {
 
 func TestOnlyAMissingCertManagerExplainsAClusterThatHasNotFormed(t *testing.T) {
 	for reason, tc := range map[string]struct {
-		c         Cluster
+		c         model.Cluster
 		explained bool
 	}{
-		"Bootstrapping":   {Cluster{Want: 3}, true},
-		"BootstrapFailed": {Cluster{Want: 3, SinceLastStep: time.Hour, ProgressDeadline: time.Minute}, true},
-		"Standby":         {Cluster{Want: 3, Standby: Standby{Wanted: true}}, false},
-		"QuorumHealthy":   {Cluster{Want: 1, ClusterID: 1, Members: []Member{{Role: Voter, Health: Serves}}}, false},
+		"Bootstrapping":   {model.Cluster{Want: 3}, true},
+		"BootstrapFailed": {model.Cluster{Want: 3, SinceLastStep: time.Hour, ProgressDeadline: time.Minute}, true},
+		"Standby":         {model.Cluster{Want: 3, Standby: model.Standby{Wanted: true}}, false},
+		"QuorumHealthy":   {model.Cluster{Want: 1, ClusterID: 1, Members: []model.Member{{Role: model.Voter, Health: model.Serves}}}, false},
 	} {
 		tc.c.TLSProblem = "install cert-manager"
 		want := Available(tc.c)
@@ -69,7 +72,7 @@ func TestOnlyAMissingCertManagerExplainsAClusterThatHasNotFormed(t *testing.T) {
 			t.Errorf("%s: another problem with certificates is reported instead: %+v", reason, want)
 		}
 		if tc.explained {
-			want = Condition{Reason: "CertManagerNotInstalled", Message: "install cert-manager"}
+			want = model.Condition{Reason: "CertManagerNotInstalled", Message: "install cert-manager"}
 		}
 		tc.c.LacksCertManager = true
 		if got := Available(tc.c); got != want {
@@ -80,17 +83,17 @@ func TestOnlyAMissingCertManagerExplainsAClusterThatHasNotFormed(t *testing.T) {
 
 func TestARequestForAComparisonLastsAnHourWhileAReplacementIsPlanned(t *testing.T) {
 	for name, tc := range map[string]struct {
-		request        Consistency
+		request        model.Consistency
 		planned, holds bool
 	}{
-		"no request":        {Consistency{}, true, false},
-		"a recent request":  {Consistency{Requested: true, RequestedAgo: 59 * time.Minute}, true, true},
-		"an old request":    {Consistency{Requested: true, RequestedAgo: time.Hour}, true, false},
-		"nothing to follow": {Consistency{Requested: true}, false, false},
+		"no request":        {model.Consistency{}, true, false},
+		"a recent request":  {model.Consistency{Requested: true, RequestedAgo: 59 * time.Minute}, true, true},
+		"an old request":    {model.Consistency{Requested: true, RequestedAgo: time.Hour}, true, false},
+		"nothing to follow": {model.Consistency{Requested: true}, false, false},
 	} {
-		c := Cluster{Want: 1, Consistency: tc.request, Members: []Member{{Role: Voter, Health: Serves}}}
+		c := model.Cluster{Want: 1, Consistency: tc.request, Members: []model.Member{{Role: model.Voter, Health: model.Serves}}}
 		c.Members[0].ReplacementRequested = tc.planned
-		if got := comparisonRequested(c, Decision{}); got.Holds != tc.holds {
+		if got := lifecycle.ComparisonRequested(c, model.Decision{}); got.Holds != tc.holds {
 			t.Errorf("%s: got %+v", name, got)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"os"
 	"slices"
 	"testing"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // outcome is the state in which a simulated cluster (see world) stops changing, and the reason of the last decision.
@@ -17,7 +19,7 @@ type outcome struct {
 // equal worlds have equal ones.
 type simulator struct {
 	t        *testing.T
-	observed Cluster
+	observed model.Cluster
 	outcomes map[key]*outcome
 	runs     int
 	passes   int
@@ -32,7 +34,7 @@ func newSimulator(t *testing.T) *simulator {
 }
 
 // pass simulates one reconcile of the operator. Its step has to be safe, and etcd has to accept it.
-func (sim *simulator) pass(w world) (world, Decision) {
+func (sim *simulator) pass(w world) (world, model.Decision) {
 	sim.passes++
 	w.observe(&sim.observed)
 	d := Next(sim.observed)
@@ -40,7 +42,7 @@ func (sim *simulator) pass(w world) (world, Decision) {
 		sim.fail(w, d, s)
 	}
 	next := w
-	if d.Step != Step(Nothing{}) {
+	if d.Step != model.Step(model.Nothing{}) {
 		if err := next.act(d.Step); err != nil {
 			sim.fail(w, d, err.Error())
 		}
@@ -55,14 +57,14 @@ func (sim *simulator) pass(w world) (world, Decision) {
 	return next, d
 }
 
-func (sim *simulator) fail(w world, d Decision, why string) {
+func (sim *simulator) fail(w world, d model.Decision, why string) {
 	sim.t.Helper()
 	sim.t.Fatalf("%s: %s %s: %s: %s\n%s", why, d.Rule, describe(d.Step), d.Reason, d.Message, describeWorld(&w))
 }
 
 // stepDamage returns what a step has broken, or an empty string.
-func stepDamage(before, after world, s Step) string {
-	_, backoffs := s.(PauseMember)
+func stepDamage(before, after world, s model.Step) string {
+	_, backoffs := s.(model.PauseMember)
 	switch {
 	case before.hasQuorum() && !after.hasQuorum() && !backoffs:
 		return "the step has destroyed the quorum"
@@ -94,7 +96,7 @@ func (sim *simulator) play(w world) *outcome {
 		switch {
 		case next != w:
 			w = next
-		case d.Step != Step(Nothing{}):
+		case d.Step != model.Step(model.Nothing{}):
 			sim.fail(w, d, "the step changes nothing")
 		case !w.overdue:
 			w.overdue = true
@@ -130,7 +132,7 @@ func (sim *simulator) interrupt(w world, dice *dice) world {
 	w.observe(&sim.observed)
 	d := Next(sim.observed)
 	w.kill(victim)
-	if d.Step != Step(Nothing{}) {
+	if d.Step != model.Step(model.Nothing{}) {
 		_ = w.act(d.Step) // etcd may accept or refuse it; the operator observes the result in the next reconcile
 	}
 	return w
@@ -184,7 +186,7 @@ var allowedEnds = map[string]func(*world) bool{
 	"NoMembers":  func(w *world) bool { return w.formed && !w.any(isListedVoter) },
 	"QuorumLost": func(w *world) bool { return w.formed && !w.answers() },
 	"ClusterUnreachable": func(w *world) bool {
-		return w.formed && !w.any(func(m realMember) bool { return m.role != Unlisted && m.process == up })
+		return w.formed && !w.any(func(m realMember) bool { return m.role != model.Unlisted && m.process == up })
 	},
 	"UnknownMember": func(w *world) bool {
 		return w.unknownMember == foreignVoter || w.unknownMember == foreignLearner || w.manualReplacement && w.any(isOrphanWithoutVolume)
@@ -198,10 +200,10 @@ var allowedEnds = map[string]func(*world) bool{
 	"JoinRefused": func(w *world) bool { return w.any(isUnlistedJoiner) && !w.isSafeToAdd() },
 	"LearnerStarting": func(w *world) bool {
 		return w.any(w.lacksRoom) || (w.budgetSpent || w.reachable() < majority(w.voters())) &&
-			w.any(func(m realMember) bool { return m.role == Learner && isUnhealthy(m) })
+			w.any(func(m realMember) bool { return m.role == model.Learner && isUnhealthy(m) })
 	},
 	"PromotionRefused": func(w *world) bool {
-		return w.hasUnhealthyVoter() && w.any(func(m realMember) bool { return m.role == Learner })
+		return w.hasUnhealthyVoter() && w.any(func(m realMember) bool { return m.role == model.Learner })
 	},
 	"ShrinkRefused": func(w *world) bool { return w.count(isStayingMember) > w.want && w.hasUnhealthyVoter() },
 	"RemovalRefused": func(w *world) bool {
@@ -218,10 +220,10 @@ var allowedEnds = map[string]func(*world) bool{
 	"RolloutFailed":  (*world).isRolledBack,
 }
 
-func isListedVoter(m realMember) bool         { return m.role == Voter && !isOrphanWithoutVolume(m) }
-func isUnlistedJoiner(m realMember) bool      { return m.role == Unlisted && !m.leaving }
+func isListedVoter(m realMember) bool         { return m.role == model.Voter && !isOrphanWithoutVolume(m) }
+func isUnlistedJoiner(m realMember) bool      { return m.role == model.Unlisted && !m.leaving }
 func isOrphanWithoutVolume(m realMember) bool { return m.orphaned && (m.lost || m.volumeSetAside) }
-func isListedAndLeaving(m realMember) bool    { return m.role != Unlisted && m.leaving }
+func isListedAndLeaving(m realMember) bool    { return m.role != model.Unlisted && m.leaving }
 
 // isSafeToAdd applies etcd's rule for additions to the members that the operator can reach.
 func (w *world) isSafeToAdd() bool {
@@ -323,7 +325,7 @@ func (w world) randomized(dice *dice) world {
 	w.leader = leader
 	if w.clientService = dice.roll(8) > 0; !w.clientService && w.formed {
 		w.initialMembers = dice.roll(maxSize + 1)
-		if i := slices.IndexFunc(w.members[:w.n], func(m realMember) bool { return m.role == Learner }); i >= 0 {
+		if i := slices.IndexFunc(w.members[:w.n], func(m realMember) bool { return m.role == model.Learner }); i >= 0 {
 			w.initialMembers = min(w.initialMembers, i) // an initial member votes from its first start
 		}
 	}
@@ -366,7 +368,7 @@ func (w *world) heal() {
 	for i := range w.n {
 		m := &w.members[i]
 		m.broken = false
-		if isUnhealthy(*m) && w.badTemplates>>m.podTemplate&1 == 0 && m.role != Unlisted && !m.lost && !m.orphaned {
+		if isUnhealthy(*m) && w.badTemplates>>m.podTemplate&1 == 0 && m.role != model.Unlisted && !m.lost && !m.orphaned {
 			m.process, m.ready = up, true
 		}
 	}

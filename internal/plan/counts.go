@@ -1,5 +1,7 @@
 package plan
 
+import "github.com/cozystack/etcd-operator/internal/plan/model"
+
 // MemberCounts are the numbers of members that the status and the plugin show.
 type MemberCounts struct {
 	Ready   int // healthy voters whose Pods are ready
@@ -8,16 +10,16 @@ type MemberCounts struct {
 }
 
 // CountMembers counts the ready, the updated and the broken members.
-func CountMembers(c Cluster) MemberCounts {
+func CountMembers(c model.Cluster) MemberCounts {
 	n := MemberCounts{
-		Ready:   c.count(func(m Member) bool { return m.Role == Voter && m.Healthy() && m.Ready }),
-		Updated: c.count(func(m Member) bool { return m.HasRequested && !m.PodOutdated && !m.Leaving() }),
-		Broken:  c.count(isDataUnusable),
+		Ready:   c.Count(func(m model.Member) bool { return m.Role == model.Voter && m.Healthy() && m.Ready }),
+		Updated: c.Count(func(m model.Member) bool { return m.HasRequested && !m.PodOutdated && !m.Leaving() }),
+		Broken:  c.Count(isDataUnusable),
 	}
-	if c.Lacks(ClientService) { // scripts connect as soon as all members are ready, so one fewer counts until the Service exists
+	if c.Lacks(model.ClientService) { // scripts connect as soon as all members are ready, so one fewer counts until the Service exists
 		n.Ready = min(n.Ready, max(c.Want-1, 0))
 	}
 	return n
 }
 
-func isDataUnusable(m Member) bool { return m.DataUnusable() || m.Lost }
+func isDataUnusable(m model.Member) bool { return m.DataUnusable() || m.Lost }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"slices"
 	"testing"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // maxSize is the largest number of members in an enumerated cluster. This file enumerates small simulated clusters (see world), and checks
@@ -13,8 +15,8 @@ import (
 const maxSize = 5
 
 var (
-	serving   = realMember{role: Voter, process: up, admitted: true, recorded: true, recordedVoter: true, ready: true}
-	learner   = realMember{role: Learner, process: up, admitted: true, recorded: true}
+	serving   = realMember{role: model.Voter, process: up, admitted: true, recorded: true, recordedVoter: true, ready: true}
+	learner   = realMember{role: model.Learner, process: up, admitted: true, recorded: true}
 	newMember = realMember{ready: true}
 )
 
@@ -57,10 +59,12 @@ var memberStates = []realMember{
 
 	newMember,
 	newMember.with(func(m *realMember) { m.leaving = true }),
-	serving.with(func(m *realMember) { m.role, m.process = Unlisted, down }), // removed from etcd without the operator
-	serving.with(func(m *realMember) { m.role, m.process, m.leaving, m.removalConfirmed = Unlisted, down, true, true }),
+	serving.with(func(m *realMember) { m.role, m.process = model.Unlisted, down }), // removed from etcd without the operator
 	serving.with(func(m *realMember) {
-		m.role, m.process, m.leaving, m.removalConfirmed, m.gone = Unlisted, noPod, true, true, true
+		m.role, m.process, m.leaving, m.removalConfirmed = model.Unlisted, down, true, true
+	}),
+	serving.with(func(m *realMember) {
+		m.role, m.process, m.leaving, m.removalConfirmed, m.gone = model.Unlisted, noPod, true, true, true
 	}),
 }
 
@@ -84,7 +88,7 @@ func eachMultiset(shard, shards, size int, visit func(world)) {
 			return
 		}
 		for k := from; k < len(memberStates); k++ {
-			if memberStates[k].role == Learner && w.learners() > 0 {
+			if memberStates[k].role == model.Learner && w.learners() > 0 {
 				continue
 			}
 			bigger := w
@@ -99,14 +103,16 @@ func eachMultiset(shard, shards, size int, visit func(world)) {
 // isPossible reports whether a cluster can have these members. A voter whose promotion is not recorded yet needs an older voter
 // beside it, because only a cluster with a voter can promote a learner.
 func (w *world) isPossible() bool {
-	return !w.any(isNewVoter) || w.any(func(m realMember) bool { return m.role == Voter && !isNewVoter(m) })
+	return !w.any(isNewVoter) || w.any(func(m realMember) bool { return m.role == model.Voter && !isNewVoter(m) })
 }
 
 // isLostOrStuck reports whether m may need a replacement: it is lost, a user has asked for one, or it is a learner, which may get stuck.
-func isLostOrStuck(m realMember) bool { return m.lost || m.replacementRequested || m.role == Learner }
+func isLostOrStuck(m realMember) bool {
+	return m.lost || m.replacementRequested || m.role == model.Learner
+}
 
 func isNewVoter(m realMember) bool {
-	return m.role == Voter && !m.recordedVoter && !m.initialMember && !m.volumeRecordsVote
+	return m.role == model.Voter && !m.recordedVoter && !m.initialMember && !m.volumeRecordsVote
 }
 
 // eachVariant visits the clusters with the members of w in all combinations of wanted size, leader and a change of the spec. Other
@@ -157,7 +163,7 @@ func (w *world) leaders() []int {
 	leaders := []int{-1}
 	for i := range w.n {
 		m := w.members[i]
-		if m.role == Voter && m.process.connected() && w.hasQuorum() && (i == 0 || m != w.members[i-1]) {
+		if m.role == model.Voter && m.process.connected() && w.hasQuorum() && (i == 0 || m != w.members[i-1]) {
 			leaders = append(leaders, i)
 		}
 	}
@@ -166,7 +172,7 @@ func (w *world) leaders() []int {
 
 // eachUnformedCluster calls visit for every cluster that has not formed yet.
 func eachUnformedCluster(visit func(*world)) {
-	initial := realMember{role: Voter, initialMember: true, admitted: true, ready: true}
+	initial := realMember{role: model.Voter, initialMember: true, admitted: true, ready: true}
 	for want := range maxSize + 1 {
 		visit(&world{leader: -1, want: want, recordedTemplate: noTemplate})
 		visit(&world{leader: -1, want: want, recordedTemplate: noTemplate, orphanVolumes: true})
@@ -200,7 +206,7 @@ func TestNoStepIsUnsafe(t *testing.T) {
 			t.Run(fmt.Sprint(shard), func(t *testing.T) {
 				t.Parallel()
 				reached[shard] = map[string]bool{}
-				var c Cluster
+				var c model.Cluster
 				eachMultiset(shard, shards, maxSize, func(w world) {
 					multisets[shard]++
 					eachVariant(w, func(w *world) {
@@ -212,7 +218,7 @@ func TestNoStepIsUnsafe(t *testing.T) {
 		}
 	})
 	unformed, all := 0, map[string]bool{}
-	var c Cluster
+	var c model.Cluster
 	eachUnformedCluster(func(w *world) { unformed++; checkDecision(t, w, &c, all) })
 	eachClusterWithSpare(func(w *world) { checkDecision(t, w, &c, all) })
 	eachBusyCluster(func(w *world) { checkDecision(t, w, &c, all) })
@@ -282,7 +288,7 @@ var sampleInterval = map[bool]int{true: 1, false: 5}[os.Getenv("PLAN_FULL") != "
 const shards = 2 // shards do not share the outcomes that they remember, so more of them would repeat more work
 
 // checkDecision checks the next step, and the one that follows at once if Kubernetes refuses it. It adds their rules to reached.
-func checkDecision(t *testing.T, w *world, c *Cluster, reached map[string]bool) {
+func checkDecision(t *testing.T, w *world, c *model.Cluster, reached map[string]bool) {
 	w.observe(c)
 	for observed, goesOn := *c, true; goesOn; {
 		d := Next(observed)
@@ -290,8 +296,8 @@ func checkDecision(t *testing.T, w *world, c *Cluster, reached map[string]bool) 
 		if s := violation(w, d); s != "" {
 			t.Fatalf("%s: %s %s: %s\nafter the refusal of %v\n%s", s, d.Rule, describe(d.Step), d.Message, observed.RefusedSteps, describeWorld(w))
 		}
-		if goesOn = d.Step != Step(Nothing{}); goesOn {
-			observed, goesOn = WithoutStep(observed, d, StepFailure{Why: "refused"})
+		if goesOn = d.Step != model.Step(model.Nothing{}); goesOn {
+			observed, goesOn = WithoutStep(observed, d, model.StepFailure{Why: "refused"})
 		}
 	}
 }

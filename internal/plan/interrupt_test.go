@@ -1,53 +1,62 @@
 package plan
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
+)
 
 // Each case changes a cluster of three healthy voters, and asks whether b may be interrupted. The words describe c, as in scenarios.
 func TestWhatHoldsBackWhichInterruption(t *testing.T) {
-	const optional = RequestedDefrag | ManualDefrag
-	noSpace := func(c *Cluster) { c.Alarms = []Alarm{{}} }
+	const optional = model.RequestedDefrag | model.ManualDefrag
+	noSpace := func(c *model.Cluster) { c.Alarms = []model.Alarm{{}} }
 	for name, tc := range map[string]struct {
 		words   string
-		change  func(*Cluster)
-		refused Interruption
+		change  func(*model.Cluster)
+		refused model.Interruption
 	}{
-		"nothing":           {"well", nil, 0},
-		"a silent voter":    {"voter", nil, Restart | anyDefrag},
-		"an eviction":       {"well", func(c *Cluster) { c.Members[2].Presence = PodEvicted }, Restart | anyDefrag | Comparison},
-		"no member list":    {"well", func(c *Cluster) { c.HasMemberList = false }, anyDefrag | Comparison},
-		"CORRUPT":           {"well", func(c *Cluster) { c.Alarms = []Alarm{{Corrupt: true}} }, anyDefrag},
+		"nothing":        {"well", nil, 0},
+		"a silent voter": {"voter", nil, model.Restart | model.AnyDefrag},
+		"an eviction": {"well", func(c *model.Cluster) {
+			c.Members[2].Presence = model.PodEvicted
+		}, model.Restart | model.AnyDefrag | model.Comparison},
+		"no member list":    {"well", func(c *model.Cluster) { c.HasMemberList = false }, model.AnyDefrag | model.Comparison},
+		"CORRUPT":           {"well", func(c *model.Cluster) { c.Alarms = []model.Alarm{{Corrupt: true}} }, model.AnyDefrag},
 		"a learner":         {"learner", nil, optional},
 		"a leaving voter":   {"well leaving", nil, optional},
 		"a removed member":  {"removed-pod-stays", nil, 0},
-		"a snapshot":        {"well", func(c *Cluster) { c.Activities.SnapshotRunning = Yes }, optional},
-		"unread snapshots":  {"well", func(c *Cluster) { c.Activities = Activities{} }, optional},
-		"a rollout":         {"well needs-restart", nil, ManualDefrag},
-		"a planned restart": {"well pod-outdated", nil, anyDefrag},
-		"a stuck restart":   {"well pod-outdated", func(c *Cluster) { c.SinceLastStep = restartWait }, ManualDefrag},
-		"an EtcdDefrag":     {"well defrag-requested", nil, ManualDefrag},
-		"a defragmentation": {"voter running-1h defragmenting", nil, Restart | anyDefrag | Comparison},
-		"a full database":   {"well database-fragmented", noSpace, ManualDefrag},
-		"a large database":  {"well", func(c *Cluster) { c.DBSize = 1 << 30 }, 0},
-		"a small join":      {"well", func(c *Cluster) { c.Join, c.DBSize = &Join{}, 64<<20 }, anyDefrag},
-		"a large join":      {"well", func(c *Cluster) { c.Join, c.DBSize = &Join{}, 65<<20 }, anyDefrag},
+		"a snapshot":        {"well", func(c *model.Cluster) { c.Activities.SnapshotRunning = model.Yes }, optional},
+		"unread snapshots":  {"well", func(c *model.Cluster) { c.Activities = model.Activities{} }, optional},
+		"a rollout":         {"well needs-restart", nil, model.ManualDefrag},
+		"a planned restart": {"well pod-outdated", nil, model.AnyDefrag},
+		"a stuck restart":   {"well pod-outdated", func(c *model.Cluster) { c.SinceLastStep = safety.RestartWait }, model.ManualDefrag},
+		"an EtcdDefrag":     {"well defrag-requested", nil, model.ManualDefrag},
+		"a defragmentation": {"voter running-1h defragmenting", nil, model.Restart | model.AnyDefrag | model.Comparison},
+		"a full database":   {"well database-fragmented", noSpace, model.ManualDefrag},
+		"a large database":  {"well", func(c *model.Cluster) { c.DBSize = 1 << 30 }, 0},
+		"a small join":      {"well", func(c *model.Cluster) { c.Join, c.DBSize = &model.Join{}, 64<<20 }, model.AnyDefrag},
+		"a large join":      {"well", func(c *model.Cluster) { c.Join, c.DBSize = &model.Join{}, 65<<20 }, model.AnyDefrag},
 
 		"an evicted learner":                           {"learner evicted", nil, optional},
 		"an old Pod of a removed member":               {"removed-pod-stays pod-outdated", nil, 0},
 		"a database that is too full for the operator": {"well database-full", noSpace, 0},
-		"a full database without the operator":         {"well database-fragmented", func(c *Cluster) { noSpace(c); c.Disabled = true }, 0},
+		"a full database without the operator":         {"well database-fragmented", func(c *model.Cluster) { noSpace(c); c.Disabled = true }, 0},
 		"a defragmentation that does not end": {
-			"voter running-1h defragmenting", func(c *Cluster) { c.Members[2].Defragmentation.Since = defragmentationWait }, Restart | anyDefrag,
+			"voter running-1h defragmenting", func(c *model.Cluster) {
+				c.Members[2].Defragmentation.Since = safety.DefragmentationWait
+			}, model.Restart | model.AnyDefrag,
 		},
 	} {
-		c := Cluster{Want: 3, ClusterID: 1, HasMemberList: true, Activities: Activities{SnapshotRunning: No}}
+		c := model.Cluster{Want: 3, ClusterID: 1, HasMemberList: true, Activities: model.Activities{SnapshotRunning: model.No}}
 		for i, line := range []string{"a well leader", "b well", "c " + tc.words} {
 			c.Members = append(c.Members, parseMember(t, nil, i, line))
 		}
 		if tc.change != nil {
 			tc.change(&c)
 		}
-		for by := Restart; by <= Comparison; by <<= 1 {
-			if got := MayInterrupt(c, c.Members[1], by); got.Allowed() != (tc.refused&by == 0) {
+		for by := model.Restart; by <= model.Comparison; by <<= 1 {
+			if got := safety.MayInterrupt(c, c.Members[1], by); got.Allowed() != (tc.refused&by == 0) {
 				t.Errorf("%s: the refusal of interruption %05b is %q", name, by, got)
 			}
 		}
@@ -71,7 +80,7 @@ func TestWhenAPlannedRestartMayStillHappen(t *testing.T) {
 		if tc.unformed {
 			c.ClusterID = 0
 		}
-		if got := MayStillRestart(c, "b"); got.Allowed() != tc.want {
+		if got := safety.MayStillRestart(c, "b"); got.Allowed() != tc.want {
 			t.Errorf("%s: the refusal is %q", name, got)
 		}
 	}

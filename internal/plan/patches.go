@@ -1,9 +1,12 @@
 package plan
 
-import "github.com/cozystack/etcd-operator/internal/plan/progress"
+import (
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
+)
 
 // PatchObstacle returns why a scheduled patch cannot start on a cluster whose next decision is d, or an empty string.
-func PatchObstacle(c Cluster, d Decision) string {
+func PatchObstacle(c model.Cluster, d model.Decision) string {
 	if c.StartupCheck.OnlyForImage && d.Status == progress.Stalled { // the patch does not need the image that has failed
 		c.StartupCheck.Required = false
 		d = Next(c)

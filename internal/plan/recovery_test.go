@@ -11,61 +11,63 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/recovery"
 )
 
 // recoveryWords are the arguments of a scenario that concern a recovery, and have no value.
-var recoveryWords = map[string]func(*Recovery){
-	"consent":            func(r *Recovery) { r.Requested = true },
-	"after-loss":         func(r *Recovery) { r.AfterQuorumLoss = true },
-	"names-data":         func(r *Recovery) { r.HasDataSource = true },
-	"force":              func(r *Recovery) { r.Force = true },
-	"withdrawn":          func(r *Recovery) { r.Canceled = true },
-	"request-expired":    func(r *Recovery) { r.Expired = true },
-	"agreed-complete":    func(r *Recovery) { r.ConfirmedLoss.Complete = true },
-	"served":             func(r *Recovery) { r.HadQuorum = true },
-	"saving":             func(r *Recovery) { r.SafetySnapshot.Begun = true },
-	"saved":              func(r *Recovery) { r.SafetySnapshot.Complete = true },
-	"saving-failed":      func(r *Recovery) { r.SafetySnapshot.Problem = "the bucket is full" },
-	"reuses-volumes":     func(r *Recovery) { r.Reuse.Recorded = true },
-	"initial-restore":    func(r *Recovery) { r.IsInitial, r.HasDataSource = true, true },
-	"speculative":        func(r *Recovery) { r.Successor.Speculative = true },
-	"successor-outdated": func(r *Recovery) { r.Successor.Outdated = true },
+var recoveryWords = map[string]func(*model.Recovery){
+	"consent":            func(r *model.Recovery) { r.Requested = true },
+	"after-loss":         func(r *model.Recovery) { r.AfterQuorumLoss = true },
+	"names-data":         func(r *model.Recovery) { r.HasDataSource = true },
+	"force":              func(r *model.Recovery) { r.Force = true },
+	"withdrawn":          func(r *model.Recovery) { r.Canceled = true },
+	"request-expired":    func(r *model.Recovery) { r.Expired = true },
+	"agreed-complete":    func(r *model.Recovery) { r.ConfirmedLoss.Complete = true },
+	"served":             func(r *model.Recovery) { r.HadQuorum = true },
+	"saving":             func(r *model.Recovery) { r.SafetySnapshot.Begun = true },
+	"saved":              func(r *model.Recovery) { r.SafetySnapshot.Complete = true },
+	"saving-failed":      func(r *model.Recovery) { r.SafetySnapshot.Problem = "the bucket is full" },
+	"reuses-volumes":     func(r *model.Recovery) { r.Reuse.Recorded = true },
+	"initial-restore":    func(r *model.Recovery) { r.IsInitial, r.HasDataSource = true, true },
+	"speculative":        func(r *model.Recovery) { r.Successor.Speculative = true },
+	"successor-outdated": func(r *model.Recovery) { r.Successor.Outdated = true },
 }
 
 var (
-	readingStates = map[string]DataSource{
-		"unread":     {State: NotRead, Sender: NoSender},
-		"no-level":   {State: NotRead, Sender: NoSender, LacksSELinuxLevel: true},
-		"reading":    {State: Reading, Sender: SenderStarting},
-		"reading-1m": {State: Reading, Sender: SenderStarting, ReadingFor: time.Minute},
-		"new":        {State: Reading, Sender: SenderStarting, MightBeEmpty: true},
-		"new-1m":     {State: Reading, Sender: SenderStarting, MightBeEmpty: true, ReadingFor: time.Minute},
-		"read":       {State: Read, Sender: SenderReady},
-		"previewed":  {State: Read, Sender: NoSender},
-		"node-full":  {State: Read, Sender: SenderStarting, IsNodeFull: true},
-		"connected":  {State: Read, Sender: SenderKnown},
-		"unreadable": {State: Unreadable, Why: "a checksum is wrong"},
+	readingStates = map[string]model.DataSource{
+		"unread":     {State: model.NotRead, Sender: model.NoSender},
+		"no-level":   {State: model.NotRead, Sender: model.NoSender, LacksSELinuxLevel: true},
+		"reading":    {State: model.Reading, Sender: model.SenderStarting},
+		"reading-1m": {State: model.Reading, Sender: model.SenderStarting, ReadingFor: time.Minute},
+		"new":        {State: model.Reading, Sender: model.SenderStarting, MightBeEmpty: true},
+		"new-1m":     {State: model.Reading, Sender: model.SenderStarting, MightBeEmpty: true, ReadingFor: time.Minute},
+		"read":       {State: model.Read, Sender: model.SenderReady},
+		"previewed":  {State: model.Read, Sender: model.NoSender},
+		"node-full":  {State: model.Read, Sender: model.SenderStarting, IsNodeFull: true},
+		"connected":  {State: model.Read, Sender: model.SenderKnown},
+		"unreadable": {State: model.Unreadable, Why: "a checksum is wrong"},
 	}
-	successorStates = map[string]Successor{
-		"named":        {State: SuccessorNamed},
-		"has-volume":   {State: SuccessorHasVolume},
-		"has-pod":      {State: SuccessorHasPod},
-		"lacks-node":   {State: SuccessorStarting, Lacks: LacksNode, Problem: "no node takes it"},
-		"lacks-room":   {State: SuccessorStarting, Lacks: LacksNodeCapacity, Problem: "Insufficient memory"},
-		"lacks-volume": {State: SuccessorStarting, Lacks: LacksVolume, Problem: "no disk is free"},
-		"lacks-space":  {State: SuccessorStarting, Lacks: LacksSpace, Problem: "the volume is full"},
-		"fetching":     {State: SuccessorFetching},
-		"restoring":    {State: SuccessorRestoring},
-		"proven":       {State: SuccessorVerified},
-		"failed":       {State: SuccessorFailed, Problem: "etcd cannot open the data"},
-		"lost":         {State: SuccessorLost, Problem: "the Pod n is gone"},
+	successorStates = map[string]model.Successor{
+		"named":        {State: model.SuccessorNamed},
+		"has-volume":   {State: model.SuccessorHasVolume},
+		"has-pod":      {State: model.SuccessorHasPod},
+		"lacks-node":   {State: model.SuccessorStarting, Lacks: model.LacksNode, Problem: "no node takes it"},
+		"lacks-room":   {State: model.SuccessorStarting, Lacks: model.LacksNodeCapacity, Problem: "Insufficient memory"},
+		"lacks-volume": {State: model.SuccessorStarting, Lacks: model.LacksVolume, Problem: "no disk is free"},
+		"lacks-space":  {State: model.SuccessorStarting, Lacks: model.LacksSpace, Problem: "the volume is full"},
+		"fetching":     {State: model.SuccessorFetching},
+		"restoring":    {State: model.SuccessorRestoring},
+		"proven":       {State: model.SuccessorVerified},
+		"failed":       {State: model.SuccessorFailed, Problem: "etcd cannot open the data"},
+		"lost":         {State: model.SuccessorLost, Problem: "the Pod n is gone"},
 	}
-	unusedStates = map[string]UnusedData{
+	unusedStates = map[string]model.UnusedData{
 		"kept": {}, "old": {Since: 25 * time.Hour}, "redundant": {Redundant: true}, "abandoned": {Abandoned: true},
-		"swept": {Cleanup: CleanupDone}, "no-level": {Abandoned: true, LacksSELinuxLevel: true},
-		"swept-no-level": {Cleanup: CleanupDone, LacksSELinuxLevel: true},
+		"swept": {Cleanup: model.CleanupDone}, "no-level": {Abandoned: true, LacksSELinuxLevel: true},
+		"swept-no-level": {Cleanup: model.CleanupDone, LacksSELinuxLevel: true},
 	}
-	successorSteps = map[string]Step{"volume": CreateSuccessorVolume{}, "pod": CreateSuccessorPod{"nightly"}}
+	successorSteps = map[string]model.Step{"volume": model.CreateSuccessorVolume{}, "pod": model.CreateSuccessorPod{Source: "nightly"}}
 )
 
 func lookUp[T any](t *testing.T, d *datadriven.TestData, table map[string]T, word string) T {
@@ -78,7 +80,7 @@ func lookUp[T any](t *testing.T, d *datadriven.TestData, table map[string]T, wor
 }
 
 // parseRecovery parses the arguments of a scenario file that concern a recovery, and returns false for other arguments.
-func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) bool {
+func parseRecovery(t *testing.T, d *datadriven.TestData, c *model.Cluster, a datadriven.CmdArg) bool {
 	t.Helper()
 	r := &c.Recovery
 	if set, ok := recoveryWords[a.Key]; ok {
@@ -95,11 +97,11 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadrive
 	}
 	switch a.Key {
 	case "recovery":
-		r.Phase = RecoveryPhase(a.Vals[0])
+		r.Phase = model.RecoveryPhase(a.Vals[0])
 	case "agreed":
 		r.ConfirmedLoss.Name = a.Vals[0]
 	case "leftover-pod":
-		r.Leftovers = []Leftover{{"Pod", a.Vals[0]}}
+		r.Leftovers = []model.Leftover{{Kind: "Pod", Name: a.Vals[0]}}
 	case "unused":
 		u := lookUp(t, d, unusedStates, a.Vals[0])
 		u.Volume, u.Directory = "data-a", "data"
@@ -107,7 +109,7 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadrive
 	case "from-volumes": // the values are orphaned voters
 		c.Restore.Wanted, c.Restore.FromVolumes = true, true
 		for _, name := range a.Vals {
-			c.Restore.PreviousMembers = append(c.Restore.PreviousMembers, PreviousMember{name, "data-" + name, true})
+			c.Restore.PreviousMembers = append(c.Restore.PreviousMembers, model.PreviousMember{Name: name, Volume: "data-" + name, Voter: true})
 		}
 	case "sources", "sources-in-use":
 		for _, v := range a.Vals {
@@ -122,22 +124,22 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadrive
 }
 
 // parseCopies parses the arguments about earlier sources, and about what successors have restored.
-func parseCopies(t *testing.T, d *datadriven.TestData, r *Recovery, a datadriven.CmdArg) bool {
+func parseCopies(t *testing.T, d *datadriven.TestData, r *model.Recovery, a datadriven.CmdArg) bool {
 	t.Helper()
 	switch a.Key {
 	case "marks": // source/trust/group
 		for _, v := range a.Vals {
 			f := strings.Split(v, "/")
-			i := slices.IndexFunc(r.Sources, func(s DataSource) bool { return s.Name == f[0] })
+			i := slices.IndexFunc(r.Sources, func(s model.DataSource) bool { return s.Name == f[0] })
 			r.Sources[i].Mark = copies.Mark{Trust: copies.Trust(f[1]), Group: f[2]}
 		}
 	case "left-copy": // a source, and the member that it was copied from
 		s := parseDataSource(t, d, a.Vals[0])
 		s.Member, s.Voter, s.Original, s.OriginalMember = "", false, "data-"+a.Vals[1], a.Vals[1]
-		s.MightBeEmpty = s.State == Unreadable
+		s.MightBeEmpty = s.State == model.Unreadable
 		r.Prepared = append(r.Prepared, s)
 		r.Sources = append(r.Sources, s)
-		r.Leftovers = append(r.Leftovers, Leftover{LeftoverPVC, s.Name})
+		r.Leftovers = append(r.Leftovers, model.Leftover{Kind: model.LeftoverPVC, Name: s.Name})
 	default:
 		return false
 	}
@@ -145,7 +147,7 @@ func parseCopies(t *testing.T, d *datadriven.TestData, r *Recovery, a datadriven
 }
 
 // parseSuccessor parses the arguments about the successor, whose name is n. The first one is successor=state/source.
-func parseSuccessor(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) bool {
+func parseSuccessor(t *testing.T, d *datadriven.TestData, c *model.Cluster, a datadriven.CmdArg) bool {
 	t.Helper()
 	switch n := &c.Recovery.Successor; a.Key {
 	case "successor":
@@ -160,12 +162,12 @@ func parseSuccessor(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriv
 	case "copy": // term/index/revision
 		n.Copy = parseDataSource(t, d, n.Source+"/read/"+a.Vals[0])
 	case "preparation":
-		c.Recovery.Preparation.State = PreparationState(a.Vals[0])
+		c.Recovery.Preparation.State = model.PreparationState(a.Vals[0])
 	case "beside":
 		n.SharedVolume = a.Vals[0]
 	case "quota-refuses":
 		step := lookUp(t, d, successorSteps, a.Vals[0])
-		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{Step: step, Why: "exceeded quota", ByQuota: true})
+		c.RefusedSteps = append(c.RefusedSteps, model.RefusedStep{Step: step, Why: "exceeded quota", ByQuota: true})
 	default:
 		return false
 	}
@@ -174,20 +176,20 @@ func parseSuccessor(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriv
 
 // parseDataSource parses name/state/term/index/revision. "data-a" is the volume of a, "a" is that member itself, "archive" is the end of an
 // archive, and any other name is a snapshot in S3.
-func parseDataSource(t *testing.T, d *datadriven.TestData, text string) DataSource {
+func parseDataSource(t *testing.T, d *datadriven.TestData, text string) model.DataSource {
 	t.Helper()
 	f := strings.Split(text, "/")
 	s := lookUp(t, d, readingStates, f[1])
 	s.Name = f[0]
 	switch member, isVolume := strings.CutPrefix(s.Name, "data-"); {
 	case isVolume:
-		s.Kind, s.Member, s.Voter = OnVolume, member, member != spareName
+		s.Kind, s.Member, s.Voter = model.OnVolume, member, member != spareName
 	case s.Name == "archive":
-		s.Kind, s.Sender = InArchive, NeedsNoSender
+		s.Kind, s.Sender = model.InArchive, model.NeedsNoSender
 	case len(member) == 1, member == spareName:
-		s.Kind, s.Member, s.Voter, s.Sender = InMember, member, member != spareName, NeedsNoSender
+		s.Kind, s.Member, s.Voter, s.Sender = model.InMember, member, member != spareName, model.NeedsNoSender
 	default:
-		s.Kind, s.Sender = InSnapshot, NeedsNoSender
+		s.Kind, s.Sender = model.InSnapshot, model.NeedsNoSender
 	}
 	if len(f) > 2 {
 		s.Term, _ = strconv.ParseUint(f[2], 10, 64)
@@ -198,58 +200,15 @@ func parseDataSource(t *testing.T, d *datadriven.TestData, text string) DataSour
 }
 
 // describeRecovering returns a line with a new phase, or with the condition Recovering if that says something else than the decision.
-func describeRecovering(c Cluster, d Decision) string {
-	if phase := ReachedPhase(c); phase != c.Recovery.Phase {
+func describeRecovering(c model.Cluster, d model.Decision) string {
+	if phase := recovery.ReachedPhase(c); phase != c.Recovery.Phase {
 		return "the recovery reaches the phase " + string(phase) + "\n"
 	}
 	if c.Recovery.Preparation.State != "" {
-		return fmt.Sprintf("preparation: %v\n", PreparationAfter(c, d))
+		return fmt.Sprintf("preparation: %v\n", recovery.PreparationAfter(c, d))
 	}
-	if v, _ := Recovering(c, d); v.Holds && v.Message != d.Message {
+	if v, _ := recovery.Recovering(c, d); v.Holds && v.Message != d.Message {
 		return v.Reason + ": " + v.Message + "\n"
 	}
 	return ""
-}
-
-// A quorum has stored each acknowledged write. So the remaining logs have all such writes if every possible quorum includes one of them.
-func TestDataIsCompleteIfTheLogsOverlapWithEveryQuorum(t *testing.T) {
-	for _, tc := range []struct {
-		voters, logs int
-		want         bool
-	}{{1, 1, true}, {2, 1, true}, {3, 1, false}, {3, 2, true}, {4, 1, false}, {4, 2, true}, {5, 2, false}, {5, 3, true}, {0, 0, false}} {
-		if got := IsDataComplete(tc.voters, tc.logs); got != tc.want {
-			t.Errorf("%d logs of %d voters: got %v", tc.logs, tc.voters, got)
-		}
-	}
-}
-
-// After a recovery, the log of the new cluster begins again with low terms.
-func TestLogsOfDifferentClustersAreComparedByRevision(t *testing.T) {
-	before := DataSource{Name: "before", State: Read, ClusterID: "a", Term: 9, Index: 5000, Revision: 4000}
-	after := DataSource{Name: "after", State: Read, ClusterID: "b", Term: 2, Index: 20, Revision: 1_000_004_010}
-	for _, sources := range [][]DataSource{{before, after}, {after, before}} {
-		if newest, _ := (Recovery{Sources: sources}).NewestData(); newest.Name != "after" {
-			t.Errorf("the newest data is that from %s the recovery", newest.Name)
-		}
-	}
-}
-
-// Restored data has the passwords and the authentication setting of its time. RestoredAccess says how to change them: "Root" gives root the
-// password that the operator knows, "Everyone" turns authentication off, and "" changes nothing.
-func TestRestoredDataDoesNotLockTheOperatorOut(t *testing.T) {
-	for _, c := range []struct {
-		claim                      string
-		wanted, enabled, knowsRoot bool // the spec enables authentication; it is on now; the operator has root's password
-		want                       string
-	}{
-		{"the data may have an earlier password", true, true, true, "Root"},
-		{"authentication is just being enabled", true, false, true, "Root"},
-		{"the operator knows no password", true, true, false, ""},
-		{"authentication is off, but may be on in the data", false, false, false, "Everyone"},
-		{"somebody else has enabled authentication", false, true, true, ""},
-	} {
-		if got := RestoredAccess(c.wanted, c.enabled, c.knowsRoot); got != c.want {
-			t.Errorf("%s: got %q", c.claim, got)
-		}
-	}
 }

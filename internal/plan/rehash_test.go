@@ -4,9 +4,11 @@ import (
 	"strconv"
 
 	"github.com/cockroachdb/datadriven"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
-func (c *Cluster) parseFindings(a datadriven.CmdArg) bool {
+func parseFindings(c *model.Cluster, a datadriven.CmdArg) bool {
 	h := &c.History
 	numbers := map[string]*int64{"compacted": &h.CompactRevision, "aged": &h.AgedRevision, "keys": &h.Keys, "batch": &h.BatchLimit}
 	switch {

@@ -2,18 +2,19 @@ package plan
 
 import (
 	"fmt"
-	"testing"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // parseAttempt takes the step, the member, how long ago it was, and further words. Sizes are those of "database-fragmented".
-func parseAttempt(values []string) Attempt {
-	a := Attempt{Step: RemediationStep(values[0]), Member: values[1], Times: 1, Before: 1, Outcome: OutcomePending}
+func parseAttempt(values []string) model.Attempt {
+	a := model.Attempt{Step: model.RemediationStep(values[0]), Member: values[1], Times: 1, Before: 1, Outcome: model.OutcomePending}
 	a.Ago, _ = time.ParseDuration(values[2])
-	if a.Step == defragRemediation {
+	if a.Step == model.DefragRemediation {
 		a.Before, a.BytesInUse = 2000<<20, 100<<20
 	}
-	if a.Step == compactionRemediation {
+	if a.Step == model.CompactionRemediation {
 		a.Before, a.BytesInUse = testQuota/100*70, testQuota/100*70
 	}
 	for _, word := range values[3:] {
@@ -27,28 +28,18 @@ func parseAttempt(values []string) Attempt {
 		case "with-more-data":
 			a.BytesInUse = 300 << 20
 		default:
-			a.Outcome = Outcome(word)
+			a.Outcome = model.Outcome(word)
 		}
 	}
 	return a
 }
 
-func describeRemedies(c Cluster) (text string) {
+func describeRemedies(c model.Cluster) (text string) {
 	for _, a := range c.Remediations {
 		text += fmt.Sprintf("%s: %s\n", a.Step, a.Outcome)
 	}
-	if c.lastAttempt(defragRemediation).HasFailed() {
+	if c.LastAttempt(model.DefragRemediation).HasFailed() {
 		text += Available(c).Message + "\n"
 	}
 	return text
-}
-
-func TestRepeatedCallOfACompactionKeepsItsOutcome(t *testing.T) {
-	c := Cluster{Remediations: []Attempt{{Step: compactionRemediation, Ago: time.Minute, Outcome: Helped}}}
-	for planned, want := range map[time.Duration]bool{2 * time.Minute: false, 30 * time.Second: true} {
-		c.History.Since = planned
-		if _, got := WithAttempt(c, Compact{}, time.Time{}); got != want {
-			t.Errorf("a compaction that was planned %s ago is a new attempt: %t", planned, got)
-		}
-	}
 }

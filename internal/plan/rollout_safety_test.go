@@ -1,6 +1,10 @@
 package plan
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+)
 
 // isWhole reports whether the simulated cluster has as many members as wanted, and all of them are healthy and up to date. This file has
 // the safety checks of the simulation for rollouts. A template is a numbered set of member settings; see world_test.go.
@@ -9,7 +13,7 @@ func (w *world) isWhole() bool {
 	return w.count(isStayingMember) == w.want && w.count(isWell) == w.n
 }
 
-// mayReplaceForSettings reports whether the operator may create one member more than wanted, to replace a member that cannot get the target
+// MayReplaceForSettings reports whether the operator may create one member more than wanted, to replace a member that cannot get the target
 // template by a restart.
 func (w *world) mayReplaceForSettings() bool {
 	return w.isWhole() && (w.needsNewMembers || w.memory) && w.any(func(m realMember) bool { return m.template != w.target() })
@@ -61,7 +65,7 @@ func (w *world) stopBadTemplates() {
 	for i := range w.n {
 		switch m := &w.members[i]; {
 		case w.badTemplates>>m.podTemplate&1 == 0:
-		case m.role == Voter && (w.needsNewMembers || w.memory): // it has started with its template before, so that one works
+		case m.role == model.Voter && (w.needsNewMembers || w.memory): // it has started with its template before, so that one works
 			m.template, m.podTemplate = max(w.recordedTemplate, 0), max(w.recordedTemplate, 0)
 		case m.process != noPod:
 			m.process = down
@@ -87,7 +91,7 @@ func (w *world) updateViolation(i int) string {
 		unless(!serves || w.reachable() < majority(w.voters()) || healthy == others.n, "another member is down"),
 		unless(!serves || w.voters() <= 2 || !w.hasQuorum() || others.count(goesOnServing) >= majority(w.voters()),
 			"no majority is left without it"),
-		unless(m.role != Voter || m.process != unreachable || isPodOutdated(m) || !w.hasQuorum() || w.connected()-1 >= majority(w.voters()),
+		unless(m.role != model.Voter || m.process != unreachable || isPodOutdated(m) || !w.hasQuorum() || w.connected()-1 >= majority(w.voters()),
 			"no majority is left without it"),
 		unless(w.leader != i || !serves || healthy == 0, "restarts the leader although another voter could lead"),
 		unless(!otherIsTrying || m.process != up, "a second member gets the new template before the first one is ready"),
@@ -96,13 +100,13 @@ func (w *world) updateViolation(i int) string {
 }
 
 // recordViolation returns why a template must not be recorded as the one to roll back to, or as failed. It is empty if the step is safe.
-func (w *world) recordViolation(s Step) string {
-	if f, ok := s.(RecordFailure); ok {
+func (w *world) recordViolation(s model.Step) string {
+	if f, ok := s.(model.RecordFailure); ok {
 		m := *w.memberNamed(f.Name)
 		return first(
 			unless(w.hasNewTarget() && m.template == w.target() && m.podTemplate == m.template,
 				"records a failure of a template that the member does not have"),
-			unless(m.process != up || m.role == Learner && w.overdue, "records a failure of a template that works"))
+			unless(m.process != up || m.role == model.Learner && w.overdue, "records a failure of a template that works"))
 	}
 	given := w.members[0].template
 	return first(

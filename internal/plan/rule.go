@@ -4,19 +4,21 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 )
 
 // rule is a row of the table in rules.go. Next enforces what the row declares, whatever decide returns.
 type rule struct {
 	name, doc string
-	decide    func(Cluster) (Decision, bool)
+	decide    func(model.Cluster) (model.Decision, bool)
 
-	does       work         // the kind of its steps; none if it only waits
-	blocks     work         // the kinds of later steps that are blocked while it waits
-	interrupts Interruption // how its steps keep a member from serving; none forbids such steps
-	slot       Slot         // the concurrency slot that it needs
-	mayFail    bool         // if its step is refused, the next rule runs: a Service quota must not delay a replacement
+	does       work               // the kind of its steps; none if it only waits
+	blocks     work               // the kinds of later steps that are blocked while it waits
+	interrupts model.Interruption // how its steps keep a member from serving; none forbids such steps
+	slot       model.Slot         // the concurrency slot that it needs
+	mayFail    bool               // if its step is refused, the next rule runs: a Service quota must not delay a replacement
 	join       joinMode
 
 	laterWork work // the kinds of the steps of all later rules
@@ -60,7 +62,7 @@ func rulesExcept(all []rule, mode joinMode) []rule {
 	return active
 }
 
-func activeRules(c Cluster) []rule {
+func activeRules(c model.Cluster) []rule {
 	if c.Join != nil {
 		return rulesDuringJoin
 	}
@@ -84,17 +86,17 @@ func (r *rule) mattersDespite(blocked work) bool {
 
 // enforce returns d, or a wait if d has no concurrency slot or the gate refuses its step. It also returns the work that a wait blocks.
 // It returns the zero Decision if a later rule reports the wait.
-func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
+func (r *rule) enforce(c model.Cluster, d model.Decision) (model.Decision, work) {
 	d.Rule = r.name
-	if r.slot.isNeeded(c, d) {
+	if isSlotNeeded(r.slot, c, d) {
 		d.Slot = r.slot
 		if why := c.NoSlot[r.slot]; why != "" {
 			return awaitSlot(d, why)
 		}
 	}
-	if refusal := mayTake(c, d.Step, r.interrupts); !refusal.Allowed() {
+	if refusal := safety.Check(c, d.Step, r.interrupts); !refusal.Allowed() {
 		message := fmt.Sprintf("%s; this step is blocked: %s", d.Message, refusal)
-		d, _ = waitForInvariant(RefusalReason(d.Step), message, refusal, progress.RetryDelay)
+		d, _ = model.WaitForInvariant(safety.RefusalReason(d.Step), message, refusal, progress.RetryDelay)
 		d.Rule = r.name
 	}
 	return d, r.blocks

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
@@ -27,12 +29,12 @@ var rowOf = func() map[string]*rule {
 }()
 
 // undeclared returns what a decision does although the row of its rule does not say so. Scenarios and the enumeration ask it.
-func undeclared(d Decision) string {
+func undeclared(d model.Decision) string {
 	r := rowOf[d.Rule]
 	switch {
-	case d.isStep() && r.does == 0:
+	case d.IsStep() && r.does == 0:
 		return "the row of " + d.Rule + " names no kind of step"
-	case !d.isStep() && r.blocks == 0 && r.laterWork != 0:
+	case !d.IsStep() && r.blocks == 0 && r.laterWork != 0:
 		return "the row of " + d.Rule + " does not say what its wait holds back"
 	case d.Refusal.Invariant == "DeclaredByRule":
 		return "the row of " + d.Rule + " names no interruption"
@@ -40,9 +42,9 @@ func undeclared(d Decision) string {
 	return ""
 }
 
-func clusterOf(t *testing.T, members ...string) Cluster {
+func clusterOf(t *testing.T, members ...string) model.Cluster {
 	t.Helper()
-	c := Cluster{Want: 3, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true}
+	c := model.Cluster{Want: 3, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true}
 	for i, line := range members {
 		c.Members = append(c.Members, parseMember(t, nil, i, line))
 	}
@@ -51,33 +53,35 @@ func clusterOf(t *testing.T, members ...string) Cluster {
 
 // The rules of this test check nothing themselves.
 func TestNextEnforcesWhatARowDeclares(t *testing.T) {
-	takes := func(s Step) func(Cluster) (Decision, bool) {
-		return func(Cluster) (Decision, bool) { return takeStep(s, "Test", "test") }
+	takes := func(s model.Step) func(model.Cluster) (model.Decision, bool) {
+		return func(model.Cluster) (model.Decision, bool) { return model.TakeStep(s, "Test", "test") }
 	}
 	waits := func(holds work) rule {
-		return rule{name: "wait", blocks: holds, decide: func(Cluster) (Decision, bool) { return waitFor("Test", "test", progress.IdleDelay) }}
+		return rule{name: "wait", blocks: holds, decide: func(model.Cluster) (model.Decision, bool) {
+			return model.WaitFor("Test", "test", progress.IdleDelay)
+		}}
 	}
-	restart := func(member string, by Interruption) rule {
-		return rule{name: "restart", decide: takes(UpdateMember{Name: member}), does: rollouts, blocks: spares, interrupts: by}
+	restart := func(member string, by model.Interruption) rule {
+		return rule{name: "restart", decide: takes(model.UpdateMember{Name: member}), does: rollouts, blocks: spares, interrupts: by}
 	}
-	spare := rule{name: "spare", decide: takes(CreateSpare{}), does: spares}
-	move := rule{name: "move", decide: takes(RecordReplacement{}), does: upkeep, slot: MoveSlot}
+	spare := rule{name: "spare", decide: takes(model.CreateSpare{}), does: spares}
+	move := rule{name: "move", decide: takes(model.RecordReplacement{}), does: upkeep, slot: model.MoveSlot}
 	for name, tc := range map[string]struct {
 		rules []rule
 		want  string
 	}{
-		"a harmless restart":          {[]rule{restart("c", Restart)}, "restart UpdateMember"},
+		"a harmless restart":          {[]rule{restart("c", model.Restart)}, "restart UpdateMember"},
 		"an undeclared restart":       {[]rule{restart("c", 0)}, "restart Nothing"},
-		"a restart without a quorum":  {[]rule{restart("b", Restart), spare}, "restart Nothing"},
+		"a restart without a quorum":  {[]rule{restart("b", model.Restart), spare}, "restart Nothing"},
 		"a step without its turn":     {[]rule{move}, "steady Nothing"},
 		"a wait for other work":       {[]rule{waits(rollouts), spare}, "spare CreateSpare"},
 		"a second wait":               {[]rule{waits(rollouts), waits(spares), spare}, "wait Nothing"},
-		"a held step that goes first": {[]rule{waits(rollouts), restart("c", Restart), spare}, "wait Nothing"},
+		"a held step that goes first": {[]rule{waits(rollouts), restart("c", model.Restart), spare}, "wait Nothing"},
 	} {
 		c := clusterOf(t, "a well leader", "b well", "c voter down")
-		c.NoSlot = map[Slot]string{MoveSlot: "others come first"}
+		c.NoSlot = map[model.Slot]string{model.MoveSlot: "others come first"}
 		d := firstDecision(c, rulesExcept(tc.rules, onlyInJoin))
-		if got := d.Rule + " " + StepName(d.Step); got != tc.want {
+		if got := d.Rule + " " + model.StepName(d.Step); got != tc.want {
 			t.Errorf("%s: got %s, want %s", name, got, tc.want)
 		}
 	}
@@ -86,11 +90,11 @@ func TestNextEnforcesWhatARowDeclares(t *testing.T) {
 func TestNothingWaitsForASpareThatKubernetesRefuses(t *testing.T) {
 	c := clusterOf(t, "a well leader", "b well", "c well")
 	c.Spare.Wanted = true
-	c, goesOn := WithoutStep(c, Next(c), StepFailure{Why: "exceeded quota"})
+	c, goesOn := WithoutStep(c, Next(c), model.StepFailure{Why: "exceeded quota"})
 	if d := Next(c); !goesOn || d.Status != progress.Ready || d.RequeueAfter > progress.RepairDelay {
 		t.Errorf("the pass goes on: %t, with %+v", goesOn, d)
 	}
-	if got := SpareReady(c).Message; !strings.Contains(got, "exceeded quota") {
+	if got := lifecycle.SpareReady(c).Message; !strings.Contains(got, "exceeded quota") {
 		t.Errorf("the condition says %q", got)
 	}
 }

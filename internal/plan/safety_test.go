@@ -7,20 +7,22 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 )
 
 // violation returns why a decision is wrong or unsafe, or "" if it is not. It judges by the true state of the simulated cluster w, and does
 // not use the functions that make the decisions.
-func violation(w *world, d Decision) string {
+func violation(w *world, d model.Decision) string {
 	switch {
 	case d.Rule == "" || d.Reason == "" || d.Message == "" || strings.Contains(d.Reason, " "):
 		return "the decision lacks a rule, a reason or a message"
 	case undeclared(d) != "":
 		return undeclared(d)
-	case d.Step == Step(Nothing{}) && d.RequeueAfter <= 0:
+	case d.Step == model.Step(model.Nothing{}) && d.RequeueAfter <= 0:
 		return "a decision without a step has no recheck"
-	case d.Step == Step(Nothing{}):
+	case d.Step == model.Step(model.Nothing{}):
 		return waitViolation(w, d)
 	case d.Status != progress.Progressing:
 		return "a decision with a step does not have StatusProgressing"
@@ -30,7 +32,7 @@ func violation(w *world, d Decision) string {
 	return stepViolation(w, d.Step)
 }
 
-func waitViolation(w *world, d Decision) string {
+func waitViolation(w *world, d model.Decision) string {
 	switch {
 	case d.Status == progress.Progressing:
 		return "a decision without a step has StatusProgressing"
@@ -51,7 +53,7 @@ func (w *world) matchesSpec() bool {
 			!w.formed && w.initialMembers == 0 && w.n == 0
 	}
 	whole := w.count(func(m realMember) bool {
-		return m.role == Voter && m.process == up && m.ready && m.recorded && m.recordedVoter && !m.leaving && !m.paused &&
+		return m.role == model.Voter && m.process == up && m.ready && m.recorded && m.recordedVoter && !m.leaving && !m.paused &&
 			m.template == w.specTemplate && m.podTemplate == w.specTemplate
 	})
 	isRequested := w.any(func(m realMember) bool { return m.replacementRequested })
@@ -80,109 +82,112 @@ func unless(ok bool, complaint string) func() string {
 }
 
 // stepViolation returns why a step must not be taken now, or an empty string.
-func stepViolation(w *world, s Step) string {
+func stepViolation(w *world, s model.Step) string {
 	leaving := w.any(func(m realMember) bool { return m.leaving && !m.removalConfirmed })
 	switch s := s.(type) {
-	case Nothing:
-	case NameInitialMembers:
+	case model.Nothing:
+	case model.NameInitialMembers:
 		return first(
 			unless(!w.formed && w.initialMembers == 0, "names the initial members twice"),
 			unless(w.n == 0 && !w.orphanVolumes, "names initial members although members or volumes exist"),
 			unless(w.want > 0 && s.Count == w.want, "names another number of initial members than wanted"))
-	case CreateInitialMember:
+	case model.CreateInitialMember:
 		return first(
 			unless(!w.formed, "creates an initial member after the cluster has formed"),
 			unless(w.index(s.Name) < w.initialMembers && w.index(s.Name) >= w.n, "creates an initial member that has no recorded name, or twice"))
-	case RecordCluster:
+	case model.RecordCluster:
 		return unless(!w.formed && w.answers() && s.ClusterID == testClusterID, "records a cluster ID that no member has reported")()
-	case Apply:
-		n := w.count(func(m realMember) bool { return m.role == Voter && m.recorded && m.recordedVoter })
+	case model.Apply:
+		n := w.count(func(m realMember) bool { return m.role == model.Voter && m.recorded && m.recordedVoter })
 		return unless(w.formed && n >= majority(w.voters()), "creates the client Service before a majority is recorded")()
-	case RecordMember:
+	case model.RecordMember:
 		m := w.memberAt(s.Member)
 		return first(
-			unless(m.process == up && w.answers() && m.role != Unlisted, "records a member that did not answer"),
-			unless(s.Voter == (m.role == Voter), "records the wrong role"))
-	case CreateMember:
+			unless(m.process == up && w.answers() && m.role != model.Unlisted, "records a member that did not answer"),
+			unless(s.Voter == (m.role == model.Voter), "records the wrong role"))
+	case model.CreateMember:
 		return first(w.listKnown,
 			unless(w.count(isStayingMember)-w.count(isReplacementRecorded) < w.want || w.mayReplaceForSettings(),
 				"creates more members than wanted"),
 			unless(!w.any(func(m realMember) bool { return isReplacementRecorded(m) && !healthyVoter(m) }) || w.voters() >= 5 && !w.oldEtcd,
 				"creates a replacement first although etcd could not add it"),
-			unless(!w.any(func(m realMember) bool { return !m.leaving && m.role != Voter }), "another member is joining"),
+			unless(!w.any(func(m realMember) bool { return !m.leaving && m.role != model.Voter }), "another member is joining"),
 			unless(w.voters() == 1 || !leaving, "another member is leaving"))
-	case AddLearner:
+	case model.AddLearner:
 		m := w.memberNamed(s.Name)
 		return first(w.listKnown,
-			unless(m.role == Unlisted && !m.leaving, "adds a member that is listed already, or leaving"),
+			unless(m.role == model.Unlisted && !m.leaving, "adds a member that is listed already, or leaving"),
 			w.additionViolation)
-	case GrantEmptyStart:
+	case model.GrantEmptyStart:
 		m := w.memberAt(s.Member)
-		return first(w.listKnown, unless(m.role == Learner && !m.recorded && !m.granted, "permits an empty start to a member that is not new"))
-	case AdmitMember:
+		return first(w.listKnown,
+			unless(m.role == model.Learner && !m.recorded && !m.granted, "permits an empty start to a member that is not new"))
+	case model.AdmitMember:
 		m := w.memberAt(s.Member)
-		return first(w.listKnown, unless(m.role == Learner && m.granted, "lets a member start before it is listed, or without a grant"))
-	case Promote:
+		return first(w.listKnown, unless(m.role == model.Learner && m.granted, "lets a member start before it is listed, or without a grant"))
+	case model.Promote:
 		m := w.memberAt(s.Member)
 		return first(w.listKnown,
 			unless(!m.leaving, "promotes a member that has to leave"),
 			func() string { return w.promotionViolation(*m) })
-	case MarkLeaving:
+	case model.MarkLeaving:
 		m := *w.memberNamed(s.Name)
 		return first(w.listKnown,
 			unless(!m.leaving, "marks a member twice"),
-			unless(isReplacementRecorded(m) || m.replacementRecorded && w.isGivenUp(m) || m.admitted && m.role == Unlisted ||
+			unless(isReplacementRecorded(m) || m.replacementRecorded && w.isGivenUp(m) || m.admitted && m.role == model.Unlisted ||
 				w.count(isStayingMember) > w.want, "removes a member without a reason, or without a record"),
-			unless(s.Keep == (m.recordedVoter && s.Reason != "ScaledDown" && s.Reason != "Renewed" && !IsMove(s.Reason)),
+			unless(s.Keep == (m.recordedVoter && s.Reason != "ScaledDown" && s.Reason != "Renewed" && !model.IsMove(s.Reason)),
 				"deletes the volume of a lost voter, or keeps another one"),
-			unless(!leaving || m.role != Voter || !m.process.connected(), "another member is leaving"),
-			unless(m.role != Voter || w.voters() > 1, "removes the last voter"),
-			unless(m.role != Voter || w.mayLoseVoter(), "planned work leaves fewer voters than wanted"))
-	case MoveLeader:
+			unless(!leaving || m.role != model.Voter || !m.process.connected(), "another member is leaving"),
+			unless(m.role != model.Voter || w.voters() > 1, "removes the last voter"),
+			unless(m.role != model.Voter || w.mayLoseVoter(), "planned work leaves fewer voters than wanted"))
+	case model.MoveLeader:
 		from := w.memberAt(s.From)
 		return first(w.listKnown,
 			unless(w.leader == w.index(s.From.Name) && (from.leaving || from.defragRequested || from.template != w.target()),
 				"moves leadership from a member that does not lead, or that stays"),
 			unless(healthyVoter(*w.memberAt(s.To)) && s.From != s.To, "moves leadership to a member that cannot lead"))
-	case Remove:
+	case model.Remove:
 		m, i := *w.memberAt(s.Member), w.index(s.Member.Name)
 		return first(w.listKnown,
-			unless(m.leaving && m.role != Unlisted, "removes a member that is not leaving, or not listed"),
+			unless(m.leaving && m.role != model.Unlisted, "removes a member that is not leaving, or not listed"),
 			unless(w.unknownMember != foreignVoter && w.unknownMember != foreignLearner, "removes a member although there is an unknown one"),
 			unless(w.leader != i || m.process != up || w.healthyVotersExcept(m) == 0, "removes the leader although another voter could lead"),
 			func() string { return w.removalViolation(m) })
-	case RecordReplacement:
+	case model.RecordReplacement:
 		return first(w.listKnown, func() string { return w.replacementViolation(*w.memberNamed(s.Name), s.Reason) })
-	case GiveUpMove:
+	case model.GiveUpMove:
 		return unless(w.memberNamed(s.Name).moving, "gives up a move that has not begun")()
-	case AdoptVolume:
+	case model.AdoptVolume:
 		m := w.memberNamed(s.Name)
-		return unless(m.orphaned && !m.lost && (m.volumeRecordsVote || m.role == Voter && w.answers()),
+		return unless(m.orphaned && !m.lost && (m.volumeRecordsVote || m.role == model.Voter && w.answers()),
 			"adopts a volume that no voter needs, or that is gone")()
-	case RestoreRecord:
+	case model.RestoreRecord:
 		m := w.memberNamed(s.Name)
 		return unless(!m.orphaned && m.volumeRecordsVote && !m.recorded,
 			"restores a record that exists already, or that the volume does not have")()
-	case SetAside:
+	case model.SetAside:
 		m := w.memberNamed(strings.TrimPrefix(s.Volume, volumePrefix))
-		return first(w.listKnown, unless(m.orphaned && m.role != Voter, "sets aside a volume that a member or a voter needs"))
-	case UpdateMember:
+		return first(w.listKnown, unless(m.orphaned && m.role != model.Voter, "sets aside a volume that a member or a voter needs"))
+	case model.UpdateMember:
 		return w.updateViolation(w.index(s.Name))
-	case RecordTemplate, RecordFailure:
+	case model.RecordTemplate, model.RecordFailure:
 		return w.recordViolation(s)
-	case Defragment:
+	case model.Defragment:
 		return first(w.defragViolation, unless(w.noSpace && w.memberAt(s.Member).full, "defragments a database that is not full"))
-	case DefragmentOnRequest:
+	case model.DefragmentOnRequest:
 		return first(w.defragViolation,
 			unless(w.memberAt(s.Member).defragRequested && !w.snapshot, "defragments without a request, or during a snapshot"),
 			unless(w.leader != w.index(s.Member.Name) || w.voters() == 1, "defragments the leader although another voter could lead"))
-	case RecordDefragmentation:
+	case model.RecordDefragmentation:
 		return unless(!w.memberAt(s.Member).defragmenting, "records the end of a defragmentation that goes on")()
-	case DisarmAlarm:
-		return unless(!w.any(func(m realMember) bool { return m.full && m.role != Unlisted }), "disarms NOSPACE although a database is full")()
-	case DropVolume, Nudge, UpdateLiveFields, UpdatePeerURL, BeginResize, ResizePod, FinishResize, TakeRecommendation, WithdrawRecommendation:
+	case model.DisarmAlarm:
+		return unless(!w.any(func(m realMember) bool { return m.full && m.role != model.Unlisted }),
+			"disarms NOSPACE although a database is full")()
+	case model.DropVolume, model.Nudge, model.UpdateLiveFields, model.UpdatePeerURL, model.BeginResize, model.ResizePod, model.FinishResize,
+		model.TakeRecommendation, model.WithdrawRecommendation:
 		return "the step has no reason: worlds have no expired volumes and no live settings"
-	case RemoveUnknownMember:
+	case model.RemoveUnknownMember:
 		if s.ID == unknownMembers[unstartedLearner].ID {
 			return first(w.listKnown, unless(w.unknownMember == unstartedLearner, "removes a member that the operator did not add"))
 		}
@@ -190,17 +195,17 @@ func stepViolation(w *world, s Step) string {
 		return first(w.listKnown,
 			unless(m.orphaned && (m.lost || m.volumeSetAside), "removes an unknown member whose volume still exists"),
 			func() string { return w.removalViolation(m) })
-	case ConfirmRemoval:
+	case model.ConfirmRemoval:
 		m := w.memberNamed(s.Name)
 		return first(w.listKnown,
-			unless(m.role == Unlisted, "confirms a removal although etcd still lists the member"),
+			unless(m.role == model.Unlisted, "confirms a removal although etcd still lists the member"),
 			unless(m.leaving && !m.removalConfirmed, "confirms a removal that has not begun, or twice"))
-	case DeleteMember:
+	case model.DeleteMember:
 		m := w.memberNamed(s.Name)
-		return unless(m.removalConfirmed && m.gone && m.role == Unlisted, "deletes an EtcdMember whose Pod or volume still exists")()
-	case PauseMember:
+		return unless(m.removalConfirmed && m.gone && m.role == model.Unlisted, "deletes an EtcdMember whose Pod or volume still exists")()
+	case model.PauseMember:
 		return w.pauseViolation(w.index(s.Name))
-	case ResumeMember:
+	case model.ResumeMember:
 		return unless(w.want > 0 && w.memberNamed(s.Name).paused, "resumes a member of a paused cluster, or one that is not paused")()
 	}
 	return ""
@@ -219,28 +224,28 @@ func (w *world) listKnown() string {
 
 // isReplacementRecorded reports whether the replacement of m is recorded but not started.
 func isReplacementRecorded(m realMember) bool {
-	return m.replacementRecorded && !m.leaving && (m.lost || m.replacementRequested || m.moving || m.role != Voter)
+	return m.replacementRecorded && !m.leaving && (m.lost || m.replacementRequested || m.moving || m.role != model.Voter)
 }
 
 func (w *world) replacementViolation(m realMember, reason string) string {
-	if IsMove(reason) {
+	if model.IsMove(reason) {
 		return first(
 			unless(m.cordoned && w.hasFreeNode && w.want <= 2 && !w.manualReplacement, "moves a member that can stay, or that no free node takes"),
 			unless(w.n == w.want && w.reachable() == w.want && w.voters() == w.want, "moves a member of a cluster that is not whole"))
 	}
 	canProceed := func(o realMember) bool {
-		return isReplacementRecorded(o) && o.role == Voter && w.removalViolation(o) == ""
+		return isReplacementRecorded(o) && o.role == model.Voter && w.removalViolation(o) == ""
 	}
 	hasAlternative := w.hasNewTarget() || m.template != w.target() // the next learner gets other settings
-	isStuck := m.role == Learner && (w.overdue || ((m.process == down || w.lacksRoom(m)) && hasAlternative))
+	isStuck := m.role == model.Learner && (w.overdue || ((m.process == down || w.lacksRoom(m)) && hasAlternative))
 	return first(
 		unless(w.isGivenUp(m) || m.replacementRequested || isStuck, "replaces a member that is not lost"),
 		unless(!m.leaving && !m.replacementRecorded, "replaces a member twice"),
-		unless(m.role != Voter || !w.any(canProceed), "another replacement has to continue first"),
+		unless(m.role != model.Voter || !w.any(canProceed), "another replacement has to continue first"),
 		unless(!w.budgetSpent || m.replacementRequested, "replaces a member although the limit of replacements is reached"),
-		unless(!w.manualReplacement || m.role != Voter || m.replacementRequested, "replaces a voter without a request in manual mode"),
+		unless(!w.manualReplacement || m.role != model.Voter || m.replacementRequested, "replaces a voter without a request in manual mode"),
 		func() string {
-			if m.role == Unlisted || w.voters() == 1 && healthyVoter(m) { // its replacement joins first
+			if m.role == model.Unlisted || w.voters() == 1 && healthyVoter(m) { // its replacement joins first
 				return ""
 			}
 			return w.removalViolation(m)
@@ -255,7 +260,7 @@ func (w *world) additionViolation() string {
 
 func (w *world) promotionViolation(m realMember) string {
 	return first(
-		unless(m.role == Learner && m.process == up && m.caughtUp, "promotes a learner that is behind or down"),
+		unless(m.role == model.Learner && m.process == up && m.caughtUp, "promotes a learner that is behind or down"),
 		unless(m.recorded, "promotes a learner whose volume is not recorded"),
 		unless(!isPodOutdated(m) || w.memory || w.overdue, "promotes a learner that is about to restart"),
 		unless(w.connected() >= min(w.voters(), majority(w.voters()+1)), "the quorum is lost if the learner has just died"),
@@ -266,7 +271,7 @@ func (w *world) removalViolation(m realMember) string {
 	others := w.healthyVotersExcept(m)
 	return first(
 		unless(w.mayRemove(m), "etcd would refuse to remove the member"),
-		unless(m.role != Voter || w.voters() > 1 && others >= majority(w.voters()-1), "no majority is healthy after the removal"),
+		unless(m.role != model.Voter || w.voters() > 1 && others >= majority(w.voters()-1), "no majority is healthy after the removal"),
 		unless(!healthyVoter(m) || w.voters() < 4 || others-1 >= majority(w.voters()-1), "after the removal, one more failure loses the quorum"))
 }
 
@@ -285,8 +290,8 @@ func (w *world) pauseViolation(i int) string {
 // TestAllowedMembershipChangesAreSafe asks MayAdd, MayPromote and MayRemove about every member, even where no rule would take that
 // step. Each change that they allow has to be safe in the true state of the cluster.
 func TestAllowedMembershipChangesAreSafe(t *testing.T) {
-	var c Cluster
-	check := func(w *world, m string, refusal Refusal, complaint string) {
+	var c model.Cluster
+	check := func(w *world, m string, refusal model.Refusal, complaint string) {
 		if refusal.Allowed() && complaint != "" {
 			t.Fatalf("%s: %s\n%s", m, complaint, describeWorld(w))
 		}
@@ -294,14 +299,14 @@ func TestAllowedMembershipChangesAreSafe(t *testing.T) {
 	eachMultiset(0, 1, 4, func(w world) {
 		eachVariant(w, func(w *world) {
 			w.observe(&c)
-			check(w, "a new member", MayAdd(c, Member{}), first(w.listKnown, w.additionViolation))
+			check(w, "a new member", safety.MayAdd(c, model.Member{}), first(w.listKnown, w.additionViolation))
 			for _, m := range c.Members {
 				actual := *w.memberNamed(m.Name)
-				if m.Role == Learner {
-					check(w, m.Name, MayPromote(c, m), w.promotionViolation(actual))
+				if m.Role == model.Learner {
+					check(w, m.Name, safety.MayPromote(c, m), w.promotionViolation(actual))
 				}
-				if m.Role != Unlisted {
-					check(w, m.Name, MayRemove(c, m), first(w.listKnown, func() string { return w.removalViolation(actual) }))
+				if m.Role != model.Unlisted {
+					check(w, m.Name, safety.MayRemove(c, m), first(w.listKnown, func() string { return w.removalViolation(actual) }))
 				}
 			}
 		})
@@ -311,9 +316,9 @@ func TestAllowedMembershipChangesAreSafe(t *testing.T) {
 // TestNoStepWhileDisabledOrUnformedWithANameConflict checks that nothing is done while an annotation disables the operator, or while a
 // foreign object has a name that a new cluster needs.
 func TestNoStepWhileDisabledOrUnformedWithANameConflict(t *testing.T) {
-	var c Cluster
+	var c model.Cluster
 	check := func(w *world, reason string) {
-		if d := Next(c); d.Step != Step(Nothing{}) || d.Status == progress.Ready || d.Reason != reason {
+		if d := Next(c); d.Step != model.Step(model.Nothing{}) || d.Status == progress.Ready || d.Reason != reason {
 			t.Fatalf("%s: %s %s\n%s", reason, d.Reason, describe(d.Step), describeWorld(w))
 		}
 	}
@@ -332,15 +337,15 @@ func TestNoStepWhileDisabledOrUnformedWithANameConflict(t *testing.T) {
 // TestNameConflictDoesNotStopRepairsOfAFormedCluster gives a formed cluster a name conflict with a foreign object. All rules before
 // await-objects have to decide as they do without the conflict. If none of them applies, the decision has to report the conflict.
 func TestNameConflictDoesNotStopRepairsOfAFormedCluster(t *testing.T) {
-	ruleIndex := func(d Decision) int {
+	ruleIndex := func(d model.Decision) int {
 		i := slices.IndexFunc(rules, func(r rule) bool { return r.name == d.Rule })
 		if i < 0 {
 			return len(rules)
 		}
 		return i
 	}
-	reporting := ruleIndex(Decision{Rule: "await-objects"})
-	var c Cluster
+	reporting := ruleIndex(model.Decision{Rule: "await-objects"})
+	var c model.Cluster
 	eachMultiset(0, 1, 3, func(w world) {
 		for w.want = range 4 {
 			w.observe(&c)

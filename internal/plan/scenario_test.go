@@ -12,7 +12,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 )
 
 // TestScenarios runs the scenarios in testdata/next. Record changes with -rewrite, then review the diff: users will see these messages.
@@ -39,24 +42,24 @@ func TestScenarios(t *testing.T) {
 	})
 }
 
-func describe(s Step) string {
+func describe(s model.Step) string {
 	_, text, _ := strings.Cut(fmt.Sprintf("%T%v", s, s), ".")
 	return text
 }
 
-func describeNewMember(c Cluster, d Decision) string {
-	if d.Step == Step(CreateMember{}) && GetsFormerSettings(c) {
+func describeNewMember(c model.Cluster, d model.Decision) string {
+	if d.Step == model.Step(model.CreateMember{}) && lifecycle.GetsFormerSettings(c) {
 		return "with the former settings\n"
 	}
 	return ""
 }
 
-func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
+func parseCluster(t *testing.T, d *datadriven.TestData) model.Cluster {
 	t.Helper()
-	c := Cluster{
-		Origin: PreviousClusterSigns{Namespace: "prod", Name: "demo"},
+	c := model.Cluster{
+		Origin: model.PreviousClusterSigns{Namespace: "prod", Name: "demo"},
 		Want:   3, ClusterID: 0xc1, HasMemberList: true, OrdinalsRecorded: true, ProgressDeadline: 10 * time.Minute, MaxReplacementsPerHour: 5,
-		KeepSetAsideFor: 24 * time.Hour, NodeLossGrace: 5 * time.Minute, Activities: Activities{SnapshotRunning: No},
+		KeepSetAsideFor: 24 * time.Hour, NodeLossGrace: 5 * time.Minute, Activities: model.Activities{SnapshotRunning: model.No},
 	}
 	for _, a := range d.CmdArgs {
 		parseArg(t, d, &c, a)
@@ -68,34 +71,34 @@ func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 		case f[0] == spareName:
 			c.Spare.Members = append(c.Spare.Members, parseMember(t, d, i, line))
 		case strings.HasPrefix(f[0], outsidePrefix):
-			c.addOutside(parseMember(t, d, i, line))
+			addOutside(&c, parseMember(t, d, i, line))
 		case f[0] == "unknown":
 			c.UnknownMembers = append(c.UnknownMembers, parseUnknownMember(f))
 		default:
 			c.Members = append(c.Members, parseMember(t, d, i, line))
-			c.parseVersion(f)
+			parseVersion(&c, f)
 		}
 	}
-	c.markMembers()
+	markMembers(&c)
 	return c
 }
 
 // markMembers judges the members' data as package observe does.
-func (c *Cluster) markMembers() {
+func markMembers(c *model.Cluster) {
 	e := consistency.Evidence{}
 	for _, names := range c.Consistency.Groups {
 		var group []uint64
-		for _, m := range c.membersThat(func(m Member) bool { return slices.Contains(names, m.Name) }) {
+		for _, m := range c.MembersThat(func(m model.Member) bool { return slices.Contains(names, m.Name) }) {
 			group = append(group, m.ID)
 		}
 		e.Last.Groups = append(e.Last.Groups, group)
 	}
 	for _, m := range c.Members {
-		if hasDiverged(m) {
+		if model.HasDiverged(m) {
 			e.Last.Diverged = append(e.Last.Diverged, m.ID)
 		}
 		e.Holders = append(e.Holders, consistency.Holder{
-			Name: m.Name, ID: m.ID, Voter: isVoter(m), Recorded: m.Data, GivenUp: slices.Contains(c.Consistency.GivenUp, m.Name),
+			Name: m.Name, ID: m.ID, Voter: model.IsVoter(m), Recorded: m.Data, GivenUp: slices.Contains(c.Consistency.GivenUp, m.Name),
 		})
 	}
 	for i, m := range c.Members {
@@ -103,11 +106,11 @@ func (c *Cluster) markMembers() {
 	}
 }
 
-func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) {
+func parseArg(t *testing.T, d *datadriven.TestData, c *model.Cluster, a datadriven.CmdArg) {
 	t.Helper()
-	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) || c.parseSpare(a) || c.parseFitness(a) ||
-		c.parseVersions(a) || c.parseMoves(a) || c.parseOrigin(a) || c.parseAutoscaling(a) || c.parseGrowth(a) || c.parseJoin(a) ||
-		c.parseHistory(a) {
+	if parseRecovery(t, d, c, a) || parseHealing(t, d, c, a) || parseStartupCheck(t, d, c, a) || parseSpare(c, a) || parseFitness(c, a) ||
+		parseVersions(c, a) || parseMoves(c, a) || parseOrigin(c, a) || parseAutoscaling(c, a) || parseGrowth(c, a) || parseJoin(c, a) ||
+		parseHistory(c, a) {
 		return
 	}
 	switch a.Key {
@@ -128,7 +131,7 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 	case "take-over": // the phase and how long ago it began, or nothing before the first step
 		c.LegacyAdoption.InProgress, c.LegacyAdoption.HasCertificates = true, true
 		if len(a.Vals) > 1 {
-			c.LegacyAdoption.Phase = LegacyAdoptionPhase(a.Vals[0])
+			c.LegacyAdoption.Phase = model.LegacyAdoptionPhase(a.Vals[0])
 			c.LegacyAdoption.PhaseFor, _ = time.ParseDuration(a.Vals[1])
 		}
 	case "unsecured":
@@ -147,11 +150,11 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 	case "copies":
 		for _, v := range a.Vals {
 			kind, name, _ := strings.Cut(v, " ")
-			c.Copies = append(c.Copies, Copy{kind, name})
+			c.Copies = append(c.Copies, model.Copy{Kind: kind, Name: name})
 		}
 	case "orphans":
 		for _, v := range a.Vals {
-			c.Orphans = append(c.Orphans, Orphan{Volume: "data-" + v, Member: v})
+			c.Orphans = append(c.Orphans, model.Orphan{Volume: "data-" + v, Member: v})
 		}
 	case "orphans-vote":
 		for i := range c.Orphans {
@@ -162,7 +165,7 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 		c.Standby.Unstarted, c.Standby.PromotionRequested = c.Standby.Unstarted || c.Standby.Wanted, slices.Contains(a.Vals, "asked")
 		c.Standby.NeedsChecks, c.Standby.AcceptsLoss = slices.Contains(a.Vals, "by-spec"), slices.Contains(a.Vals, "forced")
 	case "restore":
-		c.Restore = Restore{Wanted: true}
+		c.Restore = model.Restore{Wanted: true}
 		if len(a.Vals) > 0 {
 			c.Restore.Reason, c.Restore.Obstacle = a.Vals[0], "EtcdSnapshot nightly is not usable"
 		}
@@ -172,15 +175,16 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 		c.SinceLastStep = c.ProgressDeadline
 	case "missing":
 		for _, v := range a.Vals {
-			c.Objects = append(c.Objects, Object{Kind: ObjectKind(strings.ReplaceAll(v, "-", " "))})
+			c.Objects = append(c.Objects, model.Object{Kind: model.ObjectKind(strings.ReplaceAll(v, "-", " "))})
 		}
 	case "refused-step":
-		c.Objects = append(c.Objects, Object{Kind: ClientService})
-		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{Step: Apply{ClientService}, Why: "creating the client Service: exceeded quota"})
+		c.Objects = append(c.Objects, model.Object{Kind: model.ClientService})
+		c.RefusedSteps = append(c.RefusedSteps,
+			model.RefusedStep{Step: model.Apply{Object: model.ClientService}, Why: "creating the client Service: exceeded quota"})
 	case "refused-deletion":
 		for _, v := range a.Vals {
 			c.RefusedSteps = append(c.RefusedSteps,
-				RefusedStep{Step: DeleteMember{v}, Why: "deleting the EtcdMember of " + v + ": denied by a webhook"})
+				model.RefusedStep{Step: model.DeleteMember{Name: v}, Why: "deleting the EtcdMember of " + v + ": denied by a webhook"})
 		}
 	default:
 		d.Fatalf(t, "unknown argument %q", a.Key)
@@ -188,13 +192,13 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 }
 
 // parseHealing parses arguments about replacements, volumes, rollouts and alarms.
-func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.CmdArg) bool {
+func parseHealing(t *testing.T, d *datadriven.TestData, c *model.Cluster, a datadriven.CmdArg) bool {
 	t.Helper()
 	switch a.Key {
 	case "no-turn":
-		c.NoSlot = map[Slot]string{ReplacementSlot: "others come first", RolloutSlot: "others come first"}
+		c.NoSlot = map[model.Slot]string{model.ReplacementSlot: "others come first", model.RolloutSlot: "others come first"}
 	case "archive": // unsynced or sealed, and how long the operator has waited
-		c.Archiving = Archiving{Unsynced: a.Vals[0] == "unsynced", Down: a.Vals[0] == "down", Sealed: a.Vals[0] == "sealed"}
+		c.Archiving = model.Archiving{Unsynced: a.Vals[0] == "unsynced", Down: a.Vals[0] == "down", Sealed: a.Vals[0] == "sealed"}
 		c.Archiving.Waited, _ = time.ParseDuration(a.Vals[1])
 	case "manual":
 		c.ManualReplacement = true
@@ -203,7 +207,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	case "requested-replacements":
 		c.RecentReplacements = append(c.RecentReplacements, parseReplacements(t, d, a, "Requested")...)
 	case "last-replaced":
-		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{Reason: a.Vals[0], Ago: 3 * time.Minute})
+		c.RecentReplacements = append(c.RecentReplacements, model.RecentReplacement{Reason: a.Vals[0], Ago: 3 * time.Minute})
 	case "may-exhaust-memory":
 		c.Rollout.MightExhaustMemory = true
 	case "idle":
@@ -213,17 +217,18 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	case "set-aside":
 		for i, v := range a.Vals {
 			age, _ := time.ParseDuration(v)
-			c.SetAside = append(c.SetAside, SetAsideVolume{Volume: fmt.Sprintf("data-old-%d", i), Since: age})
+			c.SetAside = append(c.SetAside, model.SetAsideVolume{Volume: fmt.Sprintf("data-old-%d", i), Since: age})
 		}
 	case "empty-volume":
-		c.SetAside = append(c.SetAside, SetAsideVolume{Volume: "data-empty", Empty: true, ComparedSince: slices.Contains(a.Vals, "compared")})
+		c.SetAside = append(c.SetAside,
+			model.SetAsideVolume{Volume: "data-empty", Empty: true, ComparedSince: slices.Contains(a.Vals, "compared")})
 	case "retain":
 		for _, v := range a.Vals {
-			c.WrongOwners = append(c.WrongOwners, Ownership{Volume: "data-" + v, Retain: true})
+			c.WrongOwners = append(c.WrongOwners, model.Ownership{Volume: "data-" + v, Retain: true})
 		}
 	case "own":
 		for _, v := range a.Vals {
-			c.WrongOwners = append(c.WrongOwners, Ownership{Volume: "data-" + v})
+			c.WrongOwners = append(c.WrongOwners, model.Ownership{Volume: "data-" + v})
 		}
 	case "keep-removed-volumes":
 		c.KeepRemovedVolumes = true
@@ -238,7 +243,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	case "version-changed":
 		c.Versions.LastCommon, c.Versions.Cluster = "3.6.16", "3.7.0"
 	case "downgrade-enabled":
-		c.Versions.Enabled = Yes
+		c.Versions.Enabled = model.Yes
 	case "on-delete":
 		c.Rollout.OnDelete = true
 	case "will-retry":
@@ -265,10 +270,10 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 		c.LacksMutualTrust = true
 	case "corrupt":
 		id, _ := strconv.ParseUint(a.Vals[0], 10, 64)
-		c.Alarms = append(c.Alarms, Alarm{ID: id, Corrupt: true})
+		c.Alarms = append(c.Alarms, model.Alarm{ID: id, Corrupt: true})
 	case "nospace":
 		id, _ := strconv.ParseUint(a.Vals[0], 10, 64)
-		c.Alarms = append(c.Alarms, Alarm{ID: id})
+		c.Alarms = append(c.Alarms, model.Alarm{ID: id})
 	case "revision":
 		c.History.Revision, _ = strconv.ParseInt(a.Vals[0], 10, 64)
 	case "compaction": // its revision and when it was planned
@@ -280,7 +285,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	case "volume-full":
 		c.Space.Volume = 2500 << 20
 	case "snapshot-running":
-		c.Activities.SnapshotRunning = Yes
+		c.Activities.SnapshotRunning = model.Yes
 	case "uncompared":
 		c.Consistency.Pending = true
 	case "groups": // of members with equal data, such as (ab, c)
@@ -297,20 +302,20 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	return true
 }
 
-func parseReplacements(t *testing.T, d *datadriven.TestData, a datadriven.CmdArg, reason string) (recent []RecentReplacement) {
+func parseReplacements(t *testing.T, d *datadriven.TestData, a datadriven.CmdArg, reason string) (recent []model.RecentReplacement) {
 	t.Helper()
 	for _, v := range a.Vals {
 		ago, err := time.ParseDuration(v)
 		if err != nil {
 			d.Fatalf(t, "%v", err)
 		}
-		recent = append(recent, RecentReplacement{Reason: reason, Ago: ago})
+		recent = append(recent, model.RecentReplacement{Reason: reason, Ago: ago})
 	}
 	return recent
 }
 
-func parseUnknownMember(f []string) UnknownMember {
-	s := UnknownMember{ID: 0xee, PeerURL: f[1]}
+func parseUnknownMember(f []string) model.UnknownMember {
+	s := model.UnknownMember{ID: 0xee, PeerURL: f[1]}
 	for _, w := range f[2:] {
 		switch w {
 		case "ours":
@@ -329,185 +334,191 @@ func parseUnknownMember(f []string) UnknownMember {
 }
 
 // words maps each word that a scenario can say about a member to the fields that it sets. "well" is a voter without any problem.
-var words = map[string]func(*Member){
-	"well": func(m *Member) {
-		m.Role, m.Admitted, m.Recorded, m.VolumeMarked, m.RecordedVoter = Voter, true, true, true, true
-		m.Health, m.Ready = Serves, true
+var words = map[string]func(*model.Member){
+	"well": func(m *model.Member) {
+		m.Role, m.Admitted, m.Recorded, m.VolumeMarked, m.RecordedVoter = model.Voter, true, true, true, true
+		m.Health, m.Ready = model.Serves, true
 		m.UpFor = time.Minute
 	},
-	"copy-of-wrong":         func(m *Member) { m.Data.Trust = copies.CopyOfWrong },
-	"voter":                 func(m *Member) { m.Role, m.Admitted, m.Recorded, m.RecordedVoter = Voter, true, true, true },
-	"learner":               func(m *Member) { m.Role = Learner },
-	"unlisted":              func(m *Member) { m.Role, m.ID = Unlisted, 0 },
-	"initial":               func(m *Member) { m.InitialMember, m.StartGranted, m.Admitted = true, true, true },
-	"initial-without-grant": func(m *Member) { m.InitialMember, m.Admitted = true, true },
-	"admitted":              func(m *Member) { m.StartGranted, m.Admitted = true, true },
-	"old-member-list":       func(m *Member) { m.StartGranted, m.Admitted, m.ListOutdated = true, true, true },
-	"granted":               func(m *Member) { m.StartGranted = true },
-	"recorded":              func(m *Member) { m.StartGranted, m.Recorded, m.VolumeMarked = true, true, true },
-	"never-served":          func(m *Member) { m.NeverServed = true },
-	"unmarked":              func(m *Member) { m.VolumeMarked = false },
-	"unrecorded":            func(m *Member) { m.Recorded, m.RecordedVoter = false, false },
-	"access-denied":         func(m *Member) { m.Access = AuthRejected },
-	"distrusts-operator":    func(m *Member) { m.Access = CertificateRejected },
-	"answered":              func(m *Member) { m.Health = Responds },
-	"healthy":               func(m *Member) { m.Health = Serves },
-	"ready":                 func(m *Member) { m.Ready = true },
-	"unready":               func(m *Member) { m.Ready = false },
-	"starting":              func(m *Member) { m.Starting = true },
-	"unready-29m":           func(m *Member) { m.UnreadyFor = 29 * time.Minute },
-	"pending":               func(m *Member) { m.Pending, m.Down = true, true },
+	"copy-of-wrong":         func(m *model.Member) { m.Data.Trust = copies.CopyOfWrong },
+	"voter":                 func(m *model.Member) { m.Role, m.Admitted, m.Recorded, m.RecordedVoter = model.Voter, true, true, true },
+	"learner":               func(m *model.Member) { m.Role = model.Learner },
+	"unlisted":              func(m *model.Member) { m.Role, m.ID = model.Unlisted, 0 },
+	"initial":               func(m *model.Member) { m.InitialMember, m.StartGranted, m.Admitted = true, true, true },
+	"initial-without-grant": func(m *model.Member) { m.InitialMember, m.Admitted = true, true },
+	"admitted":              func(m *model.Member) { m.StartGranted, m.Admitted = true, true },
+	"old-member-list":       func(m *model.Member) { m.StartGranted, m.Admitted, m.ListOutdated = true, true, true },
+	"granted":               func(m *model.Member) { m.StartGranted = true },
+	"recorded":              func(m *model.Member) { m.StartGranted, m.Recorded, m.VolumeMarked = true, true, true },
+	"never-served":          func(m *model.Member) { m.NeverServed = true },
+	"unmarked":              func(m *model.Member) { m.VolumeMarked = false },
+	"unrecorded":            func(m *model.Member) { m.Recorded, m.RecordedVoter = false, false },
+	"access-denied":         func(m *model.Member) { m.Access = model.AuthRejected },
+	"distrusts-operator":    func(m *model.Member) { m.Access = model.CertificateRejected },
+	"answered":              func(m *model.Member) { m.Health = model.Responds },
+	"healthy":               func(m *model.Member) { m.Health = model.Serves },
+	"ready":                 func(m *model.Member) { m.Ready = true },
+	"unready":               func(m *model.Member) { m.Ready = false },
+	"starting":              func(m *model.Member) { m.Starting = true },
+	"unready-29m":           func(m *model.Member) { m.UnreadyFor = 29 * time.Minute },
+	"pending":               func(m *model.Member) { m.Pending, m.Down = true, true },
 	"leader":                lead,
-	"caughtup":              func(m *Member) { m.CaughtUp = true },
-	"dormant":               func(m *Member) { m.ShouldPause = true },
-	"evicted":               func(m *Member) { m.Presence = PodEvicted },
-	"stopping":              func(m *Member) { m.Presence = PodStopping },
-	"down":                  func(m *Member) { m.Down = true },
-	"stopped":               func(m *Member) { m.Presence, m.Down = PodStopped, true },
-	"leaving":               func(m *Member) { m.Removal = RemovalWanted },
-	"removed":               func(m *Member) { m.Removal = RemovalConfirmed },
-	"gone":                  func(m *Member) { m.Presence = PodAndVolumeGone },
-	"lost":                  func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, "DataLost" },
-	"diverged":              func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, "DataDiverged" },
-	"node-lost":             func(m *Member) { m.LossReason, m.Topology.Node = "NodeLost", "node-of-"+m.Name },
-	"node-off":              func(m *Member) { m.LossReason, m.NodeOff = "NodeLost", true },
-	"up-to-date": func(m *Member) {
-		m.Role, m.Health, m.CaughtUp, m.Admitted, m.Recorded, m.VolumeMarked = Learner, Serves, true, true, true, true
+	"caughtup":              func(m *model.Member) { m.CaughtUp = true },
+	"dormant":               func(m *model.Member) { m.ShouldPause = true },
+	"evicted":               func(m *model.Member) { m.Presence = model.PodEvicted },
+	"stopping":              func(m *model.Member) { m.Presence = model.PodStopping },
+	"down":                  func(m *model.Member) { m.Down = true },
+	"stopped":               func(m *model.Member) { m.Presence, m.Down = model.PodStopped, true },
+	"leaving":               func(m *model.Member) { m.Removal = model.RemovalWanted },
+	"removed":               func(m *model.Member) { m.Removal = model.RemovalConfirmed },
+	"gone":                  func(m *model.Member) { m.Presence = model.PodAndVolumeGone },
+	"lost":                  func(m *model.Member) { m.Lost, m.Damage, m.LossReason = true, model.DataLost, "DataLost" },
+	"diverged":              func(m *model.Member) { m.Lost, m.Damage, m.LossReason = true, model.DataLost, "DataDiverged" },
+	"node-lost":             func(m *model.Member) { m.LossReason, m.Topology.Node = "NodeLost", "node-of-"+m.Name },
+	"node-off":              func(m *model.Member) { m.LossReason, m.NodeOff = "NodeLost", true },
+	"up-to-date": func(m *model.Member) {
+		m.Role, m.Health, m.CaughtUp, m.Admitted, m.Recorded, m.VolumeMarked = model.Learner, model.Serves, true, true, true, true
 	},
-	"being-defragmented": func(m *Member) { m.Defragmentation.Running = true },
-	"half-full":          func(m *Member) { m.DBSize, m.Quota = 1<<30, 2<<30 },
-	"unreachable": func(m *Member) {
+	"being-defragmented": func(m *model.Member) { m.Defragmentation.Running = true },
+	"half-full":          func(m *model.Member) { m.DBSize, m.Quota = 1<<30, 2<<30 },
+	"unreachable": func(m *model.Member) {
 		m.Lost, m.MayBeInfraFault, m.LossReason = true, true, "Unreachable"
 	},
-	"refused-by-quota": func(m *Member) {
+	"refused-by-quota": func(m *model.Member) {
 		m.LossReason, m.RecoversItself, m.LacksVolumeQuota, m.Down = "PodRefused", true, true, true
 	},
-	"sidecar-failing":       func(m *Member) { m.LossReason, m.RecoversItself, m.Ready = "SidecarFailing", true, false },
-	"cordoned":              func(m *Member) { m.Cordoned = Yes },
-	"node-unknown":          func(m *Member) { m.Cordoned = Unknown },
-	"moving-apart":          func(m *Member) { m.MoveReason = "NodeCrowded" },
-	"moving-off":            func(m *Member) { m.MoveReason = "NodeCordoned" },
-	"spreading":             func(m *Member) { m.MoveReason = "NodeCrowded" },
-	"replacement-requested": func(m *Member) { m.ReplacementRequested = true },
-	"just-unschedulable":    func(m *Member) { m.LossReason, m.RecoversItself, m.LacksCapacity = "Unschedulable", true, true },
-	"pod-refused": func(m *Member) {
-		m.LossReason, m.RecoversItself, m.PodRefusedFor = "PodRefused", true, lastingFailureTimeout
+	"sidecar-failing":       func(m *model.Member) { m.LossReason, m.RecoversItself, m.Ready = "SidecarFailing", true, false },
+	"cordoned":              func(m *model.Member) { m.Cordoned = model.Yes },
+	"node-unknown":          func(m *model.Member) { m.Cordoned = model.Unknown },
+	"moving-apart":          func(m *model.Member) { m.MoveReason = "NodeCrowded" },
+	"moving-off":            func(m *model.Member) { m.MoveReason = "NodeCordoned" },
+	"spreading":             func(m *model.Member) { m.MoveReason = "NodeCrowded" },
+	"replacement-requested": func(m *model.Member) { m.ReplacementRequested = true },
+	"just-unschedulable":    func(m *model.Member) { m.LossReason, m.RecoversItself, m.LacksCapacity = "Unschedulable", true, true },
+	"pod-refused": func(m *model.Member) {
+		m.LossReason, m.RecoversItself, m.PodRefusedFor = "PodRefused", true, model.LastingFailureTimeout
 	},
-	"removed-pod-stays": func(m *Member) { m.Removal, m.EndOverdueFor = RemovalConfirmed, terminationTimeout },
-	"removed-volume-stays": func(m *Member) {
-		m.Removal, m.Presence, m.EndOverdueFor = RemovalConfirmed, PodStopped, terminationTimeout
+	"removed-pod-stays": func(m *model.Member) { m.Removal, m.EndOverdueFor = model.RemovalConfirmed, model.TerminationTimeout },
+	"removed-volume-stays": func(m *model.Member) {
+		m.Removal, m.Presence, m.EndOverdueFor = model.RemovalConfirmed, model.PodStopped, model.TerminationTimeout
 	},
-	"stop-overdue":         func(m *Member) { m.Presence, m.EndOverdueFor = PodStopping, terminationTimeout },
-	"unready-1h":           func(m *Member) { m.UnreadyFor = time.Hour },
-	"confined":             func(m *Member) { m.Confined = true },
-	"volume-deleted":       func(m *Member) { m.Lost, m.LossReason = true, "VolumeTerminating" },
-	"replacement-recorded": func(m *Member) { m.ReplacementRecorded = true },
-	"volume-marked":        func(m *Member) { m.VolumeRecordsVote = true },
-	"restore-failed":       func(m *Member) { m.LossReason, m.RecoversItself = "RestoreFailed", true },
-	"snapshot-too-new":     func(m *Member) { m.LossReason, m.RecoversItself = "SnapshotTooNew", true },
-	"not-answering":        func(m *Member) { m.SilentFor = progress.RepairDelay },
-	"recovers-itself":      func(m *Member) { m.RecoversItself = true },
-	"failing":              func(m *Member) { m.ReplacementCondition = "will be replaced if this happens 2 times in a row" },
-	"broken":               func(m *Member) { m.Damage = DataUnusable },
-	"as-requested":         func(m *Member) { m.HasRequested = true },
-	"lacks-memory":         func(m *Member) { m.LossReason, m.RecoversItself = "OutOfMemory", true },
-	"memory-offered":       func(m *Member) { m.Memory.Offered = true },
-	"too-much-memory":      func(m *Member) { m.Memory.TooMuch = true },
-	"killed-again":         func(m *Member) { m.Memory.RestartedRepeatedly = true },
-	"memory-lowered":       func(m *Member) { m.Memory.Lowered = true },
-	"part-of-new":          func(m *Member) { m.HasNewExceptStorage = true },
-	"memory-marked":        func(m *Member) { m.Memory.Marked = true },
-	"mark-outdated":        func(m *Member) { m.Memory.Outdated = true },
-	"resize-unasked":       func(m *Member) { m.Memory.ResizeNotRequested = true },
-	"resize-wanted":        func(m *Member) { m.Resize.Phase = ResizeWanted },
-	"resize-begun":         resizing(ResizeBegun, ""),
-	"resize-deferred":      resizing(ResizeAsked, "Deferred"),
-	"resize-applied":       resizing(ResizeApplied, ""),
-	"resize-held":          resizing(ResizeDeferred, ""),
-	"resize-refused":       resizing(ResizeDeferred, "Infeasible"),
-	"needs-restart":        func(m *Member) { m.RestartChanges = "options" },
-	"needs-urgent-restart": func(m *Member) { m.RestartChanges, m.OverridesOnDelete = "tls", true },
-	"needs-downgrade":      func(m *Member) { m.RestartChanges, m.DowngradesTo = "version", "3.6" },
-	"strategy-changed":     func(m *Member) { m.RestartChanges, m.OverridesOnDelete = "updateStrategy", true },
-	"recorded-template":    func(m *Member) { m.HasLastGoodTemplate = true },
-	"new-template":         func(m *Member) { m.HasNewTemplate = true },
-	"crashing-30s":         func(m *Member) { m.UnreadyFor, m.LossReason = lastingFailureTimeout, "Crashing" },
-	"unready-2m":           func(m *Member) { m.UnreadyFor = unreadyTimeout },
-	"disk-full": func(m *Member) {
-		m.UnreadyFor, m.LossReason, m.RecoversItself = lastingFailureTimeout, "DiskFull", true
+	"stop-overdue":         func(m *model.Member) { m.Presence, m.EndOverdueFor = model.PodStopping, model.TerminationTimeout },
+	"unready-1h":           func(m *model.Member) { m.UnreadyFor = time.Hour },
+	"confined":             func(m *model.Member) { m.Confined = true },
+	"volume-deleted":       func(m *model.Member) { m.Lost, m.LossReason = true, "VolumeTerminating" },
+	"replacement-recorded": func(m *model.Member) { m.ReplacementRecorded = true },
+	"volume-marked":        func(m *model.Member) { m.VolumeRecordsVote = true },
+	"restore-failed":       func(m *model.Member) { m.LossReason, m.RecoversItself = "RestoreFailed", true },
+	"snapshot-too-new":     func(m *model.Member) { m.LossReason, m.RecoversItself = "SnapshotTooNew", true },
+	"not-answering":        func(m *model.Member) { m.SilentFor = progress.RepairDelay },
+	"recovers-itself":      func(m *model.Member) { m.RecoversItself = true },
+	"failing":              func(m *model.Member) { m.ReplacementCondition = "will be replaced if this happens 2 times in a row" },
+	"broken":               func(m *model.Member) { m.Damage = model.DataUnusable },
+	"as-requested":         func(m *model.Member) { m.HasRequested = true },
+	"lacks-memory":         func(m *model.Member) { m.LossReason, m.RecoversItself = "OutOfMemory", true },
+	"memory-offered":       func(m *model.Member) { m.Memory.Offered = true },
+	"too-much-memory":      func(m *model.Member) { m.Memory.TooMuch = true },
+	"killed-again":         func(m *model.Member) { m.Memory.RestartedRepeatedly = true },
+	"memory-lowered":       func(m *model.Member) { m.Memory.Lowered = true },
+	"part-of-new":          func(m *model.Member) { m.HasNewExceptStorage = true },
+	"memory-marked":        func(m *model.Member) { m.Memory.Marked = true },
+	"mark-outdated":        func(m *model.Member) { m.Memory.Outdated = true },
+	"resize-unasked":       func(m *model.Member) { m.Memory.ResizeNotRequested = true },
+	"resize-wanted":        func(m *model.Member) { m.Resize.Phase = model.ResizeWanted },
+	"resize-begun":         resizing(model.ResizeBegun, ""),
+	"resize-deferred":      resizing(model.ResizeAsked, "Deferred"),
+	"resize-applied":       resizing(model.ResizeApplied, ""),
+	"resize-held":          resizing(model.ResizeDeferred, ""),
+	"resize-refused":       resizing(model.ResizeDeferred, "Infeasible"),
+	"needs-restart":        func(m *model.Member) { m.RestartChanges = "options" },
+	"needs-urgent-restart": func(m *model.Member) { m.RestartChanges, m.OverridesOnDelete = "tls", true },
+	"needs-downgrade":      func(m *model.Member) { m.RestartChanges, m.DowngradesTo = "version", "3.6" },
+	"strategy-changed":     func(m *model.Member) { m.RestartChanges, m.OverridesOnDelete = "updateStrategy", true },
+	"recorded-template":    func(m *model.Member) { m.HasLastGoodTemplate = true },
+	"new-template":         func(m *model.Member) { m.HasNewTemplate = true },
+	"crashing-30s":         func(m *model.Member) { m.UnreadyFor, m.LossReason = model.LastingFailureTimeout, "Crashing" },
+	"unready-2m":           func(m *model.Member) { m.UnreadyFor = model.UnreadyTimeout },
+	"disk-full": func(m *model.Member) {
+		m.UnreadyFor, m.LossReason, m.RecoversItself = model.LastingFailureTimeout, "DiskFull", true
 	},
-	"node-down": func(m *Member) { m.LossReason = "NodeDown" },
-	"unschedulable": func(m *Member) {
-		m.UnreadyFor, m.LossReason, m.RecoversItself, m.LacksCapacity = unschedulableTimeout, "Unschedulable", true, true
+	"node-down": func(m *model.Member) { m.LossReason = "NodeDown" },
+	"unschedulable": func(m *model.Member) {
+		m.UnreadyFor, m.LossReason, m.RecoversItself, m.LacksCapacity = lifecycle.UnschedulableTimeout, "Unschedulable", true, true
 	},
-	"corrupt":             func(m *Member) { m.LossReason = "CorruptLog" },
-	"of-earlier-pod":      func(m *Member) { m.ProblemOfEarlierPod = true },
-	"on-delete":           func(m *Member) { m.OnDelete = true },
-	"just-started":        func(m *Member) { m.UpFor = healthInterval - 1 },
-	"running-1h":          func(m *Member) { m.UpFor = time.Hour },
-	"lagging":             func(m *Member) { m.Lag = maxLag },
-	"database-full":       func(m *Member) { m.DBSize, m.DBInUse, m.Quota = 2000<<20, 1900<<20, 2048<<20 },
-	"database-fragmented": func(m *Member) { m.DBSize, m.DBInUse, m.Quota = 2000<<20, 100<<20, 2048<<20 },
-	"long-log":            func(m *Member) { m.CanShortenWAL = true },
-	"quota-512":           func(m *Member) { m.Quota = 512 << 20 },
-	"database-fits":       func(m *Member) { m.DBSize, m.Quota = 2000<<20, 4096<<20 },
-	"defrag-requested":    func(m *Member) { m.Defragmentation.Requested = true },
-	"defragmenting":       func(m *Member) { m.Defragmentation = Defragmentation{Running: true, Since: 10 * time.Second} },
-	"just-restarted":      func(m *Member) { m.UpFor = time.Second },
-	"needs-live-update":   func(m *Member) { m.LiveChanges = "additionalMetadata" },
-	"peer-url-right":      func(m *Member) { m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "http", "http" },
-	"needs-peer-url":      func(m *Member) { m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "http", "https" },
-	"peer-url-listed": func(m *Member) {
+	"corrupt":             func(m *model.Member) { m.LossReason = "CorruptLog" },
+	"of-earlier-pod":      func(m *model.Member) { m.ProblemOfEarlierPod = true },
+	"on-delete":           func(m *model.Member) { m.OnDelete = true },
+	"just-started":        func(m *model.Member) { m.UpFor = lifecycle.HealthInterval - 1 },
+	"running-1h":          func(m *model.Member) { m.UpFor = time.Hour },
+	"lagging":             func(m *model.Member) { m.Lag = lifecycle.MaxLag },
+	"database-full":       func(m *model.Member) { m.DBSize, m.DBInUse, m.Quota = 2000<<20, 1900<<20, 2048<<20 },
+	"database-fragmented": func(m *model.Member) { m.DBSize, m.DBInUse, m.Quota = 2000<<20, 100<<20, 2048<<20 },
+	"long-log":            func(m *model.Member) { m.CanShortenWAL = true },
+	"quota-512":           func(m *model.Member) { m.Quota = 512 << 20 },
+	"database-fits":       func(m *model.Member) { m.DBSize, m.Quota = 2000<<20, 4096<<20 },
+	"defrag-requested":    func(m *model.Member) { m.Defragmentation.Requested = true },
+	"defragmenting": func(m *model.Member) {
+		m.Defragmentation = model.Defragmentation{Running: true, Since: 10 * time.Second}
+	},
+	"just-restarted":    func(m *model.Member) { m.UpFor = time.Second },
+	"needs-live-update": func(m *model.Member) { m.LiveChanges = "additionalMetadata" },
+	"peer-url-right":    func(m *model.Member) { m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "http", "http" },
+	"needs-peer-url":    func(m *model.Member) { m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "http", "https" },
+	"peer-url-listed": func(m *model.Member) {
 		m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL, m.RestartChanges = "http", "https", "https", "peerURL"
 	},
-	"peer-url-changed": func(m *Member) { m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "https", "https", "https" },
-	"peer-url-wrong":   func(m *Member) { m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "elsewhere", "http" },
-	"certificate-gone": func(m *Member) { m.LacksCertificate = true },
-	"cannot-restart":   func(m *Member) { m.CannotRestart = true },
-	"pod-outdated":     func(m *Member) { m.PodOutdated = true },
-	"needs-expansion": func(m *Member) {
+	"peer-url-changed": func(m *model.Member) {
+		m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "https", "https", "https"
+	},
+	"peer-url-wrong": func(m *model.Member) {
+		m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "elsewhere", "http"
+	},
+	"certificate-gone": func(m *model.Member) { m.LacksCertificate = true },
+	"cannot-restart":   func(m *model.Member) { m.CannotRestart = true },
+	"pod-outdated":     func(m *model.Member) { m.PodOutdated = true },
+	"needs-expansion": func(m *model.Member) {
 		m.Disk.NotRequested, m.Disk.TooSmall, m.Disk.Progress = true, true, "it has 1Gi of 2Gi"
 	},
-	"size-unrequested": func(m *Member) { m.Disk.NotRequested = true },
-	"expanding":        func(m *Member) { m.Disk.TooSmall, m.Disk.Progress = true, "it has 1Gi of 2Gi; Requested" },
-	"expanding-1m":     func(m *Member) { m.Disk.RequestedFor = expansionTimeout },
-	"not-expandable":   func(m *Member) { m.Disk.NotExpandable, m.ReplacementChanges = true, "storage.size" },
-	"volume-full":      func(m *Member) { m.Disk.TooSmall, m.LossReason = true, "DiskFull" },
-	"expansion-refused": func(m *Member) {
+	"size-unrequested": func(m *model.Member) { m.Disk.NotRequested = true },
+	"expanding":        func(m *model.Member) { m.Disk.TooSmall, m.Disk.Progress = true, "it has 1Gi of 2Gi; Requested" },
+	"expanding-1m":     func(m *model.Member) { m.Disk.RequestedFor = space.ExpansionTimeout },
+	"not-expandable":   func(m *model.Member) { m.Disk.NotExpandable, m.ReplacementChanges = true, "storage.size" },
+	"volume-full":      func(m *model.Member) { m.Disk.TooSmall, m.LossReason = true, "DiskFull" },
+	"expansion-refused": func(m *model.Member) {
 		m.Disk.Refused, m.Disk.Progress = true, "it has 1Gi of 2Gi; Refused: exceeded quota"
 	},
-	"class-gone": func(m *Member) { m.Disk.Obstacle = "the StorageClass fast is gone" },
-	"expands-at-restart": func(m *Member) {
-		m.Disk.ExpandsAtRestart, m.Disk.RequestedFor, m.RestartChanges = true, expansionTimeout, "volume"
+	"class-gone": func(m *model.Member) { m.Disk.Obstacle = "the StorageClass fast is gone" },
+	"expands-at-restart": func(m *model.Member) {
+		m.Disk.ExpandsAtRestart, m.Disk.RequestedFor, m.RestartChanges = true, space.ExpansionTimeout, "volume"
 	},
-	"inherited": func(m *Member) {
-		m.Inherited, m.Role, m.Admitted, m.RecordedVoter, m.Health, m.Ready = true, Voter, true, true, Serves, true
+	"inherited": func(m *model.Member) {
+		m.Inherited, m.Role, m.Admitted, m.RecordedVoter, m.Health, m.Ready = true, model.Voter, true, true, model.Serves, true
 	},
-	"shared":              func(m *Member) { m.VolumeShared = true },
-	"labelled":            func(m *Member) { m.Labelled = true },
-	"being-deleted":       func(m *Member) { m.BeingDeleted = true },
-	"needs-medium":        func(m *Member) { m.ReplacementChanges = "storage.medium" },
-	"needs-tls-in-memory": func(m *Member) { m.ReplacementChanges, m.OverridesOnDelete = "tls", true },
+	"shared":              func(m *model.Member) { m.VolumeShared = true },
+	"labelled":            func(m *model.Member) { m.Labelled = true },
+	"being-deleted":       func(m *model.Member) { m.BeingDeleted = true },
+	"needs-medium":        func(m *model.Member) { m.ReplacementChanges = "storage.medium" },
+	"needs-tls-in-memory": func(m *model.Member) { m.ReplacementChanges, m.OverridesOnDelete = "tls", true },
 }
 
 // lead makes m the leader. The operator does not see an unhealthy member as one.
-func lead(m *Member) {
+func lead(m *model.Member) {
 	if m.Healthy() {
-		m.Health = Leads
+		m.Health = model.Leads
 	}
 }
 
-func parseMember(t *testing.T, d *datadriven.TestData, i int, line string) Member {
+func parseMember(t *testing.T, d *datadriven.TestData, i int, line string) model.Member {
 	t.Helper()
 	head, problem, _ := strings.Cut(line, " # ")
 	f := strings.Fields(head)
-	m := Member{Name: f[0], ID: uint64(i + 1), Problem: problem}
+	m := model.Member{Name: f[0], ID: uint64(i + 1), Problem: problem}
 	for _, w := range f[1:] {
 		if strings.Contains(w, "=") {
 			continue // a version, for parseVersion
 		}
 		if place, ok := strings.CutPrefix(w, "@"); ok {
-			m.Topology, m.Cordoned = parsePlace(place), No
+			m.Topology, m.Cordoned = parsePlace(place), model.No
 			continue
 		}
 		set, ok := words[w]

@@ -5,149 +5,125 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-const fleetLimit = "FleetLimit"
-
-// Slot is a kind of concurrency slot. Slots limit how many clusters do the same kind of work at once. The zero value means none.
-type Slot uint8
-
-// The kinds of slots.
-const (
-	ReplacementSlot Slot = iota + 1
-	RolloutSlot
-	MoveSlot
-)
-
-// isNeeded reports whether d, the decision of a rule that declares this slot, starts work that needs it. An upgrade takes its slot as early
-// as "preflight", because the pre-upgrade snapshot could otherwise expire while the cluster is queued.
-func (t Slot) isNeeded(c Cluster, d Decision) bool {
+// isSlotNeeded reports whether d, the decision of a rule that declares this slot, starts work that needs it. An upgrade takes its slot as
+// early as "preflight", because the pre-upgrade snapshot could otherwise expire while the cluster is queued.
+func isSlotNeeded(t model.Slot, c model.Cluster, d model.Decision) bool {
 	switch t {
-	case ReplacementSlot:
-		step, begins := d.Step.(RecordReplacement)
-		m, _ := c.findMember(step.Name)
-		_, prepares := d.Step.(NameSuccessor)
-		return prepares || (begins && needsSlot(c, m))
-	case RolloutSlot:
+	case model.ReplacementSlot:
+		step, begins := d.Step.(model.RecordReplacement)
+		m, _ := c.FindMember(step.Name)
+		_, prepares := d.Step.(model.NameSuccessor)
+		return prepares || (begins && lifecycle.NeedsSlot(c, m))
+	case model.RolloutSlot:
 		if isRollout(d) {
 			return canRolloutWait(c)
 		}
 		return leadsToOptionalRestart(d.Step)
 	default:
-		return t == MoveSlot
+		return t == model.MoveSlot
 	}
 }
 
-func isRollout(d Decision) bool {
+func isRollout(d model.Decision) bool {
 	r := ruleNamed(d.Rule)
-	return r.slot == RolloutSlot && r.does == rollouts
+	return r.slot == model.RolloutSlot && r.does == rollouts
 }
 
 // leadsToOptionalRestart reports whether step prepares an optional restart. Removing a slow member from the Service does not count: it
 // helps even without a restart.
-func leadsToOptionalRestart(step Step) bool {
-	withhold, _ := step.(WithholdClients)
-	_, plans := step.(BeginRestart)
-	return plans || withhold.Reason == forDefragmentation
+func leadsToOptionalRestart(step model.Step) bool {
+	withhold, _ := step.(model.WithholdClients)
+	_, plans := step.(model.BeginRestart)
+	return plans || withhold.Reason == model.ForDefragmentation
 }
 
 // awaitSlot returns the wait that replaces d, and the work that it blocks. Only queued rollouts are reported here; later rules report the
 // rest.
-func awaitSlot(d Decision, why string) (Decision, work) {
+func awaitSlot(d model.Decision, why string) (model.Decision, work) {
 	if !isRollout(d) {
-		return Decision{}, 0
+		return model.Decision{}, 0
 	}
-	refusal := Refusal{fleetLimit, why}
-	wait, _ := waitForInvariant(reasons.AwaitingTurn, "rollout is queued: "+refusal.String(), refusal, progress.IdleDelay)
+	refusal := model.Refusal{Invariant: lifecycle.FleetLimit, Why: why}
+	wait, _ := model.WaitForInvariant(reasons.AwaitingTurn, "rollout is queued: "+refusal.String(), refusal, progress.IdleDelay)
 	wait.Rule = d.Rule
 	return wait, rollouts
 }
 
-// needsSlot reports whether replacing m needs a slot. A learner is part of a change in progress, and a ready spare already has the data.
-// Urgent cases cannot wait: an alarm blocks writes, a lost member that responds may serve wrong data, and in-memory data is lost at the
-// next restart.
-func needsSlot(c Cluster, m Member) bool {
-	isUrgent := len(c.Alarms) > 0 || (m.Lost && m.Responded()) || c.InMemory
-	return isVoter(m) && !isMoving(m) && !c.Spare.IsReady() && !isUrgent
-}
-
-func checkReplacementSlot(c Cluster, m Member) Refusal {
-	if c.NoSlot[ReplacementSlot] == "" || !needsSlot(c, m) {
-		return Refusal{}
-	}
-	return Refusal{fleetLimit, c.NoSlot[ReplacementSlot]}
-}
-
-func canRolloutWait(c Cluster) bool {
+func canRolloutWait(c model.Cluster) bool {
 	return hasLimitedRollout(c) && !hasRolloutBegun(c) && !isRolloutUrgent(c)
 }
 
 // hasLimitedRollout reports whether the operator has a new template or minor version of the spec to roll out. Restarts for certificates
 // and volumes change no template, so they have no limit.
-func hasLimitedRollout(c Cluster) bool {
+func hasLimitedRollout(c model.Cluster) bool {
 	if c.Rollout.OnDelete || c.Rollout.FailureMessage != "" || (c.Autoscaling != nil && c.Autoscaling.Untried) {
 		return false
 	}
 	return c.Rollout.IsUntested || c.Versions.Downgrade.Target != "" || isChangingMinor(c)
 }
 
-func isChangingMinor(c Cluster) bool {
-	r := ChooseRolloutTarget(c)
-	return r.Kind != etcdversion.SameMinor && r.Refusal == "" && !needsManualAction(Preflight(c))
+func isChangingMinor(c model.Cluster) bool {
+	r := upgrade.ChooseRolloutTarget(c)
+	return r.Kind != etcdversion.SameMinor && r.Refusal == "" && !upgrade.NeedsManualAction(upgrade.Preflight(c))
 }
 
-func hasRolloutBegun(c Cluster) bool {
-	return c.Versions.Downgrade.Target != "" || c.count(func(m Member) bool { return isStaying(m) && !m.HasLastGoodTemplate }) > 0
+func hasRolloutBegun(c model.Cluster) bool {
+	return c.Versions.Downgrade.Target != "" || c.Count(func(m model.Member) bool { return model.IsStaying(m) && !m.HasLastGoodTemplate }) > 0
 }
 
 // isRolloutUrgent reports whether a repair needs the rollout's restarts, or is blocked behind them, as a move off a cordoned node is.
-func isRolloutUrgent(c Cluster) bool {
-	grows := slices.ContainsFunc(c.VolumeGrowth.Volumes, func(v GrowingVolume) bool { return v.NeedsRestart })
-	return len(c.Alarms) > 0 || grows || blocksDrain(c) || c.count(needsRepair) > 0
+func isRolloutUrgent(c model.Cluster) bool {
+	grows := slices.ContainsFunc(c.VolumeGrowth.Volumes, func(v model.GrowingVolume) bool { return v.NeedsRestart })
+	return len(c.Alarms) > 0 || grows || blocksDrain(c) || c.Count(needsRepair) > 0
 }
 
-func needsRepair(m Member) bool {
+func needsRepair(m model.Member) bool {
 	needsPeerURL := m.ConfiguredPeerURL != m.WantedPeerURL
-	return isStaying(m) && (m.OverridesOnDelete || needsPeerURL || m.LossReason != "" || m.Disk.TooSmall || isFull(m))
+	return model.IsStaying(m) && (m.OverridesOnDelete || needsPeerURL || m.LossReason != "" || m.Disk.TooSmall || model.IsFull(m))
 }
 
 // rollingOut holds while the cluster counts towards the limit of rollouts after d.
-func rollingOut(c Cluster, d Decision) Condition {
+func rollingOut(c model.Cluster, d model.Decision) model.Condition {
 	isActive := d.Status != progress.Ready && d.Status != progress.Stalled && hasLimitedRollout(c)
 	getsSlot := isRollout(d) && d.Reason != reasons.AwaitingTurn
 	if isActive && (c.HasRolloutSlot || hasRolloutBegun(c) || getsSlot) {
-		return Condition{true, reasons.RolloutBegun, "a new configuration is being rolled out"}
+		return model.Condition{Holds: true, Reason: reasons.RolloutBegun, Message: "a new configuration is being rolled out"}
 	}
-	return Condition{}
+	return model.Condition{}
 }
 
 // LeavesQueue reports whether a queued rollout gets its slot with d. That restarts the progress deadline.
-func LeavesQueue(c Cluster, d Decision) bool {
+func LeavesQueue(c model.Cluster, d model.Decision) bool {
 	return c.WasQueued && !c.HasRolloutSlot && rollingOut(c, d).Holds
 }
 
-// Rank orders the queued clusters, lowest first. 0 is for a cluster that waiting puts at risk.
-func (t Slot) Rank(c Cluster) int {
+// RankInQueue orders the queued clusters, lowest first. 0 is for a cluster that waiting puts at risk.
+func RankInQueue(t model.Slot, c model.Cluster) int {
 	switch {
-	case t == ReplacementSlot && c.IsQuorumGone(): // a preparation repairs nothing
+	case t == model.ReplacementSlot && c.IsQuorumGone(): // a preparation repairs nothing
 		return math.MaxInt
-	case t == ReplacementSlot:
+	case t == model.ReplacementSlot:
 		return c.HealthyVoters() - quorum.Size(c.Voters())
-	case t == RolloutSlot && needsUpkeepSoon(c), t == MoveSlot && blocksDrain(c):
+	case t == model.RolloutSlot && needsUpkeepSoon(c), t == model.MoveSlot && blocksDrain(c):
 		return 0
 	}
 	return 1
 }
 
 // needsUpkeepSoon reports whether the cluster needs an EtcdDefrag, which a rollout may block.
-func needsUpkeepSoon(c Cluster) bool {
-	return c.count(func(m Member) bool { return m.DBSize > m.Quota/2 }) > 0
+func needsUpkeepSoon(c model.Cluster) bool {
+	return c.Count(func(m model.Member) bool { return m.DBSize > m.Quota/2 }) > 0
 }
 
-func blocksDrain(c Cluster) bool {
-	_, why, moves := nextMove(c)
+func blocksDrain(c model.Cluster) bool {
+	_, why, moves := lifecycle.NextMove(c)
 	return moves && why == reasons.NodeCordoned
 }

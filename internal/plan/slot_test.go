@@ -7,17 +7,19 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 )
 
 func TestOnlyAClusterThatCannotWorkIsHeldUp(t *testing.T) {
-	waits, _ := waitFor("", "", 0)
-	stalls, _ := stall("", "")
-	creates, _ := takeStep(CreateMember{}, "", "")
+	waits, _ := model.WaitFor("", "", 0)
+	stalls, _ := model.Stall("", "")
+	creates, _ := model.TakeStep(model.CreateMember{}, "", "")
 	const never = time.Hour
 	for _, tc := range []struct {
 		members  string
-		decision Decision
+		decision model.Decision
 		after    time.Duration
 	}{
 		{"learner down just-unschedulable", waits, progress.ObstacleGrace},
@@ -35,9 +37,9 @@ func TestOnlyAClusterThatCannotWorkIsHeldUp(t *testing.T) {
 		{"voter leaving unschedulable pending", waits, never},
 		{"voter starting", waits, never},
 		{"voter node-down", creates, never},
-		{"well pod-refused", Decision{Step: Nothing{}, Status: progress.Ready}, never},
+		{"well pod-refused", model.Decision{Step: model.Nothing{}, Status: progress.Ready}, never},
 	} {
-		var c Cluster
+		var c model.Cluster
 		for i, words := range strings.Split(tc.members, ",") {
 			c.Members = append(c.Members, parseMember(t, nil, i, "m "+words))
 		}
@@ -52,15 +54,15 @@ func TestOnlyAClusterThatCannotWorkIsHeldUp(t *testing.T) {
 
 func TestWhichChangesOfTheVersionHoldAPlace(t *testing.T) {
 	for name, tc := range map[string]struct {
-		change func(*Versions)
+		change func(*model.Versions)
 		holds  bool
 	}{
-		"an upgrade":                         {func(*Versions) {}, true},
-		"an upgrade that waits for a person": {func(v *Versions) { v.FullestDB = maxQuotaUsage }, false},
-		"a downgrade that has begun, whatever the checks say by now": {func(v *Versions) {
+		"an upgrade":                         {func(*model.Versions) {}, true},
+		"an upgrade that waits for a person": {func(v *model.Versions) { v.FullestDB = upgrade.MaxQuotaUsage }, false},
+		"a downgrade that has begun, whatever the checks say by now": {func(v *model.Versions) {
 			v.Wanted = "3.5.36"
 			v.Downgrade.Target = "3.5"
-			v.FullestDB = maxQuotaUsage
+			v.FullestDB = upgrade.MaxQuotaUsage
 		}, true},
 	} {
 		c := parseCluster(t, &datadriven.TestData{
@@ -69,7 +71,7 @@ func TestWhichChangesOfTheVersionHoldAPlace(t *testing.T) {
 		})
 		tc.change(&c.Versions)
 		c.HasRolloutSlot = true
-		if holds := rollingOut(c, Decision{Status: progress.Waiting}).Holds; holds != tc.holds {
+		if holds := rollingOut(c, model.Decision{Status: progress.Waiting}).Holds; holds != tc.holds {
 			t.Errorf("%s holds a place: %t", name, holds)
 		}
 	}

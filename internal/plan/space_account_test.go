@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/compaction"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 )
 
 func TestAdviceForAFullDatabaseFollowsItsContents(t *testing.T) {
@@ -23,37 +25,22 @@ func TestAdviceForAFullDatabaseFollowsItsContents(t *testing.T) {
 		"no metrics":           {metrics{}, usage, "only after a compaction"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := Member{Name: "a", DBSize: 8 << 20, DBInUse: 8 << 20, Quota: 8 << 20}
-			c := Cluster{Want: 1, ClusterID: 1, HasMemberList: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{m}}
-			c.Origin = PreviousClusterSigns{Namespace: "prod", Name: "shop"}
+			m := model.Member{Name: "a", DBSize: 8 << 20, DBInUse: 8 << 20, Quota: 8 << 20}
+			c := model.Cluster{Want: 1, ClusterID: 1, HasMemberList: true, Alarms: []model.Alarm{{ID: 1}}, Members: []model.Member{m}}
+			c.Origin = model.PreviousClusterSigns{Namespace: "prod", Name: "shop"}
 			words["well"](&c.Members[0])
 			restarted := tc.metrics
 			restarted.Leases = 0
 			tracker := compaction.Tracker{}.Next(compaction.Round{Members: []compaction.Member{{Metrics: &tc.metrics}, {Metrics: &restarted}}})
 			tracker = tracker.Next(compaction.Round{Members: []compaction.Member{{Name: "its metrics cannot be read"}}})
-			c.History = History{Retention: compaction.Retention{Period: 1000 * time.Hour}, Findings: tracker.Findings}
+			c.History = model.History{Retention: compaction.Retention{Period: 1000 * time.Hour}, Findings: tracker.Findings}
 			if got := Available(c).Message; !strings.Contains(got, tc.status) || strings.Contains(got, "delete keys") {
 				t.Errorf("the status says %q", got)
 			}
 			c.Alarms = nil
-			if got := c.LargestDatabase().DefragAdvice(); !strings.Contains(got, tc.defrag) {
+			if got := space.LargestDatabase(c).DefragAdvice(); !strings.Contains(got, tc.defrag) {
 				t.Errorf("a defragmentation says %q", got)
 			}
 		})
-	}
-}
-
-func TestATinyQuotaIsNotBlamedOnTheVolume(t *testing.T) {
-	m := Member{Name: "a", DBSize: 1 << 20, DBInUse: 1 << 20, Quota: 1 << 20}
-	c := Cluster{Alarms: []Alarm{{ID: 1}}, Members: []Member{m}, Space: Space{Volume: 1 << 30}}
-	if got := spaceAdvice(c, m); strings.Contains(got, "volume") || strings.Contains(got, "0 MiB") {
-		t.Error(got)
-	}
-}
-
-func TestTheOverheadOfSmallKeysIsNoHistory(t *testing.T) {
-	d := Database{Size: 8_000_000, InUse: 8_000_000}.WithKeys(100_000, 1_000_000)
-	if got := d.Advice(); !strings.Contains(got, "delete keys") {
-		t.Errorf("%+v: %s", d.Parts(), got)
 	}
 }

@@ -7,15 +7,19 @@ import (
 	"time"
 
 	"github.com/cockroachdb/datadriven"
+
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 )
 
 const testGracePeriod = 15 * time.Second
 
 // parseSpare parses the arguments of a scenario that concern the spare, and returns false for other arguments.
-func (c *Cluster) parseSpare(a datadriven.CmdArg) bool {
+func parseSpare(c *model.Cluster, a datadriven.CmdArg) bool {
 	switch a.Key {
 	case "spare":
-		c.Spare = Spare{Wanted: true, GracePeriod: testGracePeriod, Quota: 2 << 30}
+		c.Spare = model.Spare{Wanted: true, GracePeriod: testGracePeriod, Quota: 2 << 30}
 		c.Spare.UnreadyFor, _ = time.ParseDuration(strings.Join(a.Vals, ""))
 	case "spare-quota":
 		mib, _ := strconv.ParseInt(a.Vals[0], 10, 64)
@@ -32,49 +36,51 @@ func (c *Cluster) parseSpare(a datadriven.CmdArg) bool {
 }
 
 // vanish lets the node of m lose power one grace period ago.
-func vanish(m *Member) {
-	m.Unreachability = Unreachability{UnhealthyFor: testGracePeriod, UnheardFor: testGracePeriod, HasServed: true}
+func vanish(m *model.Member) {
+	m.Unreachability = model.Unreachability{UnhealthyFor: testGracePeriod, UnheardFor: testGracePeriod, HasServed: true}
 	m.UpFor = max(m.UpFor, testGracePeriod)
 	m.LossReason = "Unreachable"
 }
 
 // spareWords are the words for a voter beside a spare.
-var spareWords = map[string]func(*Member){
-	"vanished": func(m *Member) {
+var spareWords = map[string]func(*model.Member){
+	"vanished": func(m *model.Member) {
 		vanish(m)
 		m.ReplacementCondition = "will be replaced if this lasts 5m0s"
 	},
-	"just-silent":      func(m *Member) { m.UnhealthyFor = time.Second },
-	"heard-for-1h":     func(m *Member) { m.Unreachability = Unreachability{UnhealthyFor: time.Hour, HasServed: true} },
-	"opening-database": func(m *Member) { m.HasServed = false },
-	"drained": func(m *Member) {
-		m.Unreachability = Unreachability{UnhealthyFor: time.Hour, UnheardFor: time.Hour}
+	"just-silent": func(m *model.Member) { m.UnhealthyFor = time.Second },
+	"heard-for-1h": func(m *model.Member) {
+		m.Unreachability = model.Unreachability{UnhealthyFor: time.Hour, HasServed: true}
+	},
+	"opening-database": func(m *model.Member) { m.HasServed = false },
+	"drained": func(m *model.Member) {
+		m.Unreachability = model.Unreachability{UnhealthyFor: time.Hour, UnheardFor: time.Hour}
 		m.LossReason = "NodeLost"
 	},
-	"node-deleted": func(m *Member) { m.NodeOffFor = testGracePeriod },
-	"portable":     func(m *Member) { m.Portable = true },
-	"unhindered":   func(m *Member) { m.HinderedBySpare = No },
-	"hindered-10s": func(m *Member) {
-		m.HinderedBySpare = Yes
+	"node-deleted": func(m *model.Member) { m.NodeOffFor = testGracePeriod },
+	"portable":     func(m *model.Member) { m.Portable = true },
+	"unhindered":   func(m *model.Member) { m.HinderedBySpare = model.No },
+	"hindered-10s": func(m *model.Member) {
+		m.HinderedBySpare = model.Yes
 		m.UnreadyFor = 10 * time.Second
 	},
-	"over-quota": func(m *Member) {
-		*m = m.withFindings(Findings{Record: Finding{Reason: "PodRefused", SeenFor: time.Second, LacksRoom: true}})
+	"over-quota": func(m *model.Member) {
+		*m = safety.WithFindings(*m, model.Findings{Record: model.Finding{Reason: "PodRefused", SeenFor: time.Second, LacksRoom: true}})
 	},
 }
 
 // describeSpare returns what else the planner says about the spare, if the scenario has the argument show-spare.
-func describeSpare(c Cluster, got Decision, d *datadriven.TestData) (text string) {
+func describeSpare(c model.Cluster, got model.Decision, d *datadriven.TestData) (text string) {
 	if !d.HasArg("show-spare") {
 		return ""
 	}
-	if v := SpareReady(c); v.Reason != "" {
+	if v := lifecycle.SpareReady(c); v.Reason != "" {
 		text = v.Reason + ": " + v.Message + "\n"
 	}
-	if got.Step == Step(CreateSpare{}) {
-		text += fmt.Sprintf("avoids %+v\n", DomainsToAvoidForSpare(c))
+	if got.Step == model.Step(model.CreateSpare{}) {
+		text += fmt.Sprintf("avoids %+v\n", lifecycle.DomainsToAvoidForSpare(c))
 	}
-	if IsSpareDueSoon(c) {
+	if lifecycle.IsSpareDueSoon(c) {
 		text += "the next pass has to be on time\n"
 	}
 	return text

@@ -4,6 +4,9 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 )
 
 // storageDriver says how the storage reacts to a request for a larger volume.
@@ -22,15 +25,15 @@ func TestAllVolumesAreExpandedOneByOne(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	// The lowest three bits of mix say which members are unhealthy. The rest, read in base numDrivers, gives each member its driver.
 	for mix := range int(numDrivers * numDrivers * numDrivers * 8) {
-		c := Cluster{Want: 3, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true}
+		c := model.Cluster{Want: 3, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true}
 		var drivers [3]storageDriver
 		for i, name := range []string{"a", "b", "c"} {
 			drivers[i] = storageDriver(mix / 8 / []int{1, int(numDrivers), int(numDrivers * numDrivers)}[i] % int(numDrivers))
-			m := Member{Name: name, ID: uint64(i + 1), Role: Voter, Admitted: true, Recorded: true, RecordedVoter: true}
+			m := model.Member{Name: name, ID: uint64(i + 1), Role: model.Voter, Admitted: true, Recorded: true, RecordedVoter: true}
 			if mix>>i&1 == 0 {
-				m.Health, m.Ready = Serves, true
+				m.Health, m.Ready = model.Serves, true
 			}
-			m.Disk = Disk{TooSmall: true, NotRequested: true}
+			m.Disk = model.Disk{TooSmall: true, NotRequested: true}
 			c.Members = append(c.Members, m)
 		}
 		end := playGrowth(t, c, drivers, random)
@@ -47,14 +50,14 @@ func TestAllVolumesAreExpandedOneByOne(t *testing.T) {
 
 // playGrowth runs the planner until every volume is expanded or its expansion has timed out. It returns the members then, or nil if that
 // never happens.
-func playGrowth(t *testing.T, c Cluster, drivers [3]storageDriver, random *rand.Rand) []Member {
+func playGrowth(t *testing.T, c model.Cluster, drivers [3]storageDriver, random *rand.Rand) []model.Member {
 	t.Helper()
 	for range 1000 {
 		d := Next(c)
-		if s, expands := d.Step.(ExpandVolumeOf); expands {
+		if s, expands := d.Step.(model.ExpandVolumeOf); expands {
 			for i := range c.Members {
 				m := &c.Members[i]
-				if m.Disk.TooSmall && !m.Disk.NotRequested && m.Healthy() && !m.Disk.Refused && m.Disk.RequestedFor < expansionTimeout {
+				if m.Disk.TooSmall && !m.Disk.NotRequested && m.Healthy() && !m.Disk.Refused && m.Disk.RequestedFor < space.ExpansionTimeout {
 					t.Fatalf("the expansion for %s begins while that for %s is still running: %+v", s.Name, m.Name, c)
 				}
 				if m.Name == s.Name {
@@ -63,7 +66,7 @@ func playGrowth(t *testing.T, c Cluster, drivers [3]storageDriver, random *rand.
 			}
 			continue
 		}
-		if d.Step != Step(Nothing{}) {
+		if d.Step != model.Step(model.Nothing{}) {
 			t.Fatalf("%s takes %v", d.Rule, d.Step)
 		}
 		elapsed := time.Second + time.Duration(random.IntN(20))*time.Second
@@ -74,30 +77,11 @@ func playGrowth(t *testing.T, c Cluster, drivers [3]storageDriver, random *rand.
 			if drivers[i] == prompt && m.Disk.RequestedFor > 5*time.Second && !m.Disk.NotRequested {
 				m.Disk.TooSmall = false
 			}
-			done = done && !m.Disk.NotRequested && (!m.Disk.TooSmall || m.Disk.RequestedFor > expansionTimeout)
+			done = done && !m.Disk.NotRequested && (!m.Disk.TooSmall || m.Disk.RequestedFor > space.ExpansionTimeout)
 		}
 		if done {
 			return c.Members
 		}
 	}
 	return nil
-}
-
-// While other settings of the spec have to wait, a larger volume size may go ahead of them.
-func TestWhenVolumesAreExpandedBeforeOtherSettings(t *testing.T) {
-	for _, tc := range []struct {
-		name  string
-		given Growth
-		want  bool
-	}{
-		{"the volume can be expanded", Growth{Larger: true}, true},
-		{"the size is the same", Growth{}, false},
-		{"volumes cannot be expanded, so all members would be replaced twice", Growth{Larger: true, NotExpandable: true}, false},
-		{"the volume moves to another class", Growth{Larger: true, Moves: true}, false},
-		{"the size may be the cause of a failure", Growth{Larger: true, Failed: true}, false},
-	} {
-		if got := CanGrowAhead(tc.given); got != tc.want {
-			t.Errorf("%s: got %t", tc.name, got)
-		}
-	}
 }

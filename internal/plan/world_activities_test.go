@@ -1,6 +1,11 @@
 package plan
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+)
 
 // This file adds evictions, snapshots, full databases and defragmentations to the model in world_test.go.
 
@@ -38,35 +43,35 @@ func eachBusyCluster(visit func(*world)) {
 	}
 }
 
-func (w *world) observeActivities(c *Cluster) {
-	if c.Activities.SnapshotRunning = No; w.snapshot {
-		c.Activities.SnapshotRunning = Yes
+func (w *world) observeActivities(c *model.Cluster) {
+	if c.Activities.SnapshotRunning = model.No; w.snapshot {
+		c.Activities.SnapshotRunning = model.Yes
 	}
 	if w.noSpace {
-		c.Alarms, c.History = []Alarm{{}}, History{Revision: 9, PlannedRevision: 9, Compacted: true, Since: countingTimeout}
+		c.Alarms, c.History = []model.Alarm{{}}, model.History{Revision: 9, PlannedRevision: 9, Compacted: true, Since: lifecycle.CountingTimeout}
 	}
 }
 
-func (m realMember) observeActivity(into *Member) {
-	into.Presence = max(into.Presence, stateIf(m.evicted, PodEvicted))
-	into.Defragmentation = Defragmentation{Requested: m.defragRequested, Running: m.defragRecorded}
+func (m realMember) observeActivity(into *model.Member) {
+	into.Presence = max(into.Presence, stateIf(m.evicted, model.PodEvicted))
+	into.Defragmentation = model.Defragmentation{Requested: m.defragRequested, Running: m.defragRecorded}
 	if m.full && into.Responded() {
 		into.DBSize, into.DBInUse, into.Quota = 2000<<20, 100<<20, 2048<<20
 	}
 }
 
 // actOnDatabases takes the steps that concern defragmentations and alarms.
-func (w *world) actOnDatabases(s Step) error {
+func (w *world) actOnDatabases(s model.Step) error {
 	switch s := s.(type) {
-	case Defragment:
+	case model.Defragment:
 		m := w.memberAt(s.Member)
 		m.defragmenting, m.process = true, unreachable
-	case DefragmentOnRequest:
+	case model.DefragmentOnRequest:
 		m := w.memberAt(s.Member)
 		m.defragmenting, m.process, m.defragRequested, m.defragRecorded = true, unreachable, false, true
-	case RecordDefragmentation:
+	case model.RecordDefragmentation:
 		w.memberAt(s.Member).defragRecorded = false
-	case DisarmAlarm:
+	case model.DisarmAlarm:
 		w.noSpace = false
 	default:
 		return fmt.Errorf("take step %T: unknown", s)
@@ -92,7 +97,7 @@ func goesOnServing(m realMember) bool { return healthyVoter(m) && !m.evicted }
 
 // defragViolation returns why no member must be defragmented now, or an empty string.
 func (w *world) defragViolation() string {
-	restarts := func(m realMember) bool { return m.role == Voter && !m.leaving && isPodOutdated(m) }
+	restarts := func(m realMember) bool { return m.role == model.Voter && !m.leaving && isPodOutdated(m) }
 	return first(
 		unless(w.count(goesOnServing) == w.voters(), "defragments while a voter is silent or being evicted"),
 		unless(w.overdue || !w.any(restarts), "defragments while a voter is about to restart"))

@@ -1,6 +1,10 @@
 package plan
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+)
 
 // This file simulates etcd's membership API for the model in world_test.go. The functions refuse the same changes as etcd 3.7.3 does in
 // server/etcdserver/server.go.
@@ -9,14 +13,14 @@ func (w *world) addLearner(m *realMember) error {
 	switch {
 	case !w.answers():
 		return errNoLeader
-	case m.role != Unlisted:
+	case m.role != model.Unlisted:
 		return errors.New("peer URL exists")
-	case w.learners() > 0, w.spare.role == Learner:
+	case w.learners() > 0, w.spare.role == model.Learner:
 		return errors.New("too many learners")
 	case !w.mayAdd():
 		return errUnhealthy
 	}
-	m.role = Learner
+	m.role = model.Learner
 	return nil
 }
 
@@ -25,12 +29,12 @@ func (w *world) promote(m *realMember) error {
 	switch {
 	case !w.answers():
 		return errNoLeader
-	case m.role != Learner:
+	case m.role != model.Learner:
 		return errors.New("not a learner")
 	case !m.caughtUp:
 		return errors.New("learner not ready")
 	}
-	m.role = Voter
+	m.role = model.Voter
 	return nil
 }
 
@@ -49,12 +53,12 @@ func (w *world) remove(m *realMember) error {
 	switch {
 	case !w.answers():
 		return errNoLeader
-	case m.role == Unlisted:
+	case m.role == model.Unlisted:
 		return errors.New("member not found")
 	case !w.mayRemove(*m):
 		return errUnhealthy
 	}
-	m.role = Unlisted
+	m.role = model.Unlisted
 	if m.process.connected() {
 		m.process = down // the process of a removed member stops by itself
 	}
@@ -73,7 +77,7 @@ func (w *world) removeUnknownMember(id uint64) error {
 	if !w.mayRemove(*m) {
 		return errUnhealthy
 	}
-	m.role = Unlisted
+	m.role = model.Unlisted
 	w.dropForgottenMembers()
 	return nil
 }
@@ -93,5 +97,5 @@ func (w *world) mayAdd() bool {
 
 // mayRemove is etcd's mayRemoveMember.
 func (w *world) mayRemove(m realMember) bool {
-	return m.role != Voter || w.voters() > 1 && (!m.process.connected() || w.connected()-1 >= majority(w.voters()-1))
+	return m.role != model.Voter || w.voters() > 1 && (!m.process.connected() || w.connected()-1 >= majority(w.voters()-1))
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // realSpare is the true state of the spare of a world. Once it is enlisted, it is one of the members.
@@ -28,7 +30,7 @@ var spareStates = []realMember{
 
 func (w *world) hasReadySpare() bool {
 	s := w.spare
-	return s.role == Learner && s.process == up && s.caughtUp && s.recorded && !s.leaving
+	return s.role == model.Learner && s.process == up && s.caughtUp && s.recorded && !s.leaving
 }
 
 // isGivenUp reports whether m may be replaced: it has lost its data, or it is down beside a ready spare.
@@ -37,7 +39,7 @@ func (w *world) isGivenUp(m realMember) bool {
 }
 
 func hasVanished(m realMember) bool {
-	return m.role == Voter && m.process == down && !m.lost && !m.broken && !m.orphaned
+	return m.role == model.Voter && m.process == down && !m.lost && !m.broken && !m.orphaned
 }
 
 // withSpareAsMember returns a copy of w whose last member is the spare.
@@ -47,14 +49,14 @@ func (w world) withSpareAsMember() *world {
 	return &w
 }
 
-func (w *world) observeSpare(c *Cluster) {
-	c.Spare = Spare{Wanted: w.spare.wanted, GracePeriod: testGracePeriod}
+func (w *world) observeSpare(c *model.Cluster) {
+	c.Spare = model.Spare{Wanted: w.spare.wanted, GracePeriod: testGracePeriod}
 	if !w.spare.exists {
 		return
 	}
 	m := w.withSpareAsMember().observeMember(w.n)
 	m.Name = spareName
-	if c.Spare.Members = []Member{m}; w.overdue && !c.Spare.IsReady() {
+	if c.Spare.Members = []model.Member{m}; w.overdue && !c.Spare.IsReady() {
 		c.Spare.UnreadyFor = time.Hour
 	}
 	for i := range c.Members {
@@ -64,37 +66,37 @@ func (w *world) observeSpare(c *Cluster) {
 	}
 }
 
-func (w *world) isForSpare(s Step) bool {
-	return s == Step(CreateSpare{}) || w.spare.exists && strings.Contains(fmt.Sprint(s), spareName)
+func (w *world) isForSpare(s model.Step) bool {
+	return s == model.Step(model.CreateSpare{}) || w.spare.exists && strings.Contains(fmt.Sprint(s), spareName)
 }
 
 // actOnSpare takes a step for the spare, and returns a complaint if the step is unsafe.
-func (w *world) actOnSpare(step Step) string {
+func (w *world) actOnSpare(step model.Step) string {
 	s, isSafe := &w.spare, w.answers()
 	switch step.(type) {
-	case CreateSpare:
+	case model.CreateSpare:
 		isSafe = !s.exists && s.wanted && w.want >= 3 && w.reachable() == w.want
 		s.exists, s.template = true, w.target()
-	case AddLearner:
+	case model.AddLearner:
 		isSafe = w.addLearner(&s.realMember) == nil
-	case GrantEmptyStart:
-		isSafe, s.granted = isSafe && s.role == Learner && !s.recorded, true
-	case AdmitMember:
+	case model.GrantEmptyStart:
+		isSafe, s.granted = isSafe && s.role == model.Learner && !s.recorded, true
+	case model.AdmitMember:
 		isSafe, s.admitted, s.process, s.podTemplate = s.granted, true, starting, s.template
-	case RecordMember:
+	case model.RecordMember:
 		isSafe, s.recorded = s.process == up, true
-	case EnlistSpare:
+	case model.EnlistSpare:
 		isSafe = isSafe && s.process == up && !s.leaving
 		*w = *w.withSpareAsMember()
-	case MarkLeaving:
+	case model.MarkLeaving:
 		s.leaving = true
-	case Remove:
+	case model.Remove:
 		isSafe = s.leaving && w.remove(&s.realMember) == nil
-	case ConfirmRemoval:
-		isSafe, s.removalConfirmed = s.role == Unlisted, true
-	case DeleteMember:
+	case model.ConfirmRemoval:
+		isSafe, s.removalConfirmed = s.role == model.Unlisted, true
+	case model.DeleteMember:
 		isSafe, *s = s.gone, realSpare{wanted: s.wanted}
-	case PauseMember:
+	case model.PauseMember:
 		isSafe, s.paused = w.want == 0, true
 	default: // above all, a promotion
 		isSafe = false
@@ -106,7 +108,7 @@ func (w *world) actOnSpare(step Step) string {
 func eachClusterWithSpare(visit func(*world)) {
 	withSpares := func(w world) {
 		for _, state := range spareStates {
-			if state.role == Learner && w.learners() > 0 {
+			if state.role == model.Learner && w.learners() > 0 {
 				continue
 			}
 			w.spare = realSpare{state, true, true}

@@ -3,12 +3,15 @@ package plan
 import (
 	"errors"
 	"strings"
+
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // realMember is the true state of one member of a simulated cluster (see world): its role in etcd, its process, its data and its
 // EtcdMember. The operator observes only a part of it.
 type realMember struct {
-	role     Role
+	role     model.Role
 	process  process
 	caughtUp bool // it is a learner that etcd would promote
 	ready    bool // its readiness probe would succeed
@@ -167,7 +170,7 @@ func (w *world) voters() int {
 	if !w.formed && w.initialMembers > 0 {
 		return w.initialMembers
 	}
-	n := w.count(func(m realMember) bool { return m.role == Voter })
+	n := w.count(func(m realMember) bool { return m.role == model.Voter })
 	if w.unknownMember == foreignVoter {
 		n++
 	}
@@ -175,7 +178,7 @@ func (w *world) voters() int {
 }
 
 func (w *world) learners() int {
-	n := w.count(func(m realMember) bool { return m.role == Learner })
+	n := w.count(func(m realMember) bool { return m.role == model.Learner })
 	if w.unknownMember == unstartedLearner || w.unknownMember == foreignLearner {
 		n++
 	}
@@ -184,7 +187,7 @@ func (w *world) learners() int {
 
 // connected counts the voters that can reach each other. A foreign voter always can.
 func (w *world) connected() int {
-	n := w.count(func(m realMember) bool { return m.role == Voter && m.process.connected() })
+	n := w.count(func(m realMember) bool { return m.role == model.Voter && m.process.connected() })
 	if w.unknownMember == foreignVoter {
 		n++
 	}
@@ -193,7 +196,7 @@ func (w *world) connected() int {
 
 // reachable counts the voters that answer the operator.
 func (w *world) reachable() int {
-	return w.count(func(m realMember) bool { return m.role == Voter && m.process == up })
+	return w.count(func(m realMember) bool { return m.role == model.Voter && m.process == up })
 }
 
 func majority(n int) int { return n/2 + 1 }
@@ -205,20 +208,20 @@ func (w *world) answers() bool { return w.hasQuorum() && w.reachable() > 0 }
 
 // votersWithData counts the voters whose data is not lost.
 func (w *world) votersWithData() int {
-	return w.count(func(m realMember) bool { return m.role == Voter && !m.lost })
+	return w.count(func(m realMember) bool { return m.role == model.Voter && !m.lost })
 }
 
 // dropInvalidLeader removes the leadership of a member that cannot lead.
 func (w *world) dropInvalidLeader() {
-	if l := w.leader; l >= 0 && (l >= w.n || w.members[l].role != Voter || !w.members[l].process.connected() || !w.hasQuorum()) {
+	if l := w.leader; l >= 0 && (l >= w.n || w.members[l].role != model.Voter || !w.members[l].process.connected() || !w.hasQuorum()) {
 		w.leader = -1
 	}
 }
 
 // act takes a step, or refuses it as Kubernetes and etcd would.
-func (w *world) act(s Step) error {
+func (w *world) act(s model.Step) error {
 	defer w.dropInvalidLeader()
-	if s != Step(Nothing{}) {
+	if s != model.Step(model.Nothing{}) {
 		w.overdue = false
 	}
 	if w.isForSpare(s) {
@@ -226,44 +229,44 @@ func (w *world) act(s Step) error {
 		return nil
 	}
 	switch s := s.(type) {
-	case Nothing:
-	case Apply:
+	case model.Nothing:
+	case model.Apply:
 		w.clientService = true
-	case NameInitialMembers:
+	case model.NameInitialMembers:
 		w.initialMembers = s.Count
-	case CreateInitialMember:
-		return w.create(realMember{role: Voter, process: starting, ready: true, initialMember: true, admitted: true})
-	case RecordCluster:
+	case model.CreateInitialMember:
+		return w.create(realMember{role: model.Voter, process: starting, ready: true, initialMember: true, admitted: true})
+	case model.RecordCluster:
 		w.formed = true
-	case CreateMember:
+	case model.CreateMember:
 		return w.createJoiner()
-	case RecordMember:
+	case model.RecordMember:
 		m := w.memberAt(s.Member)
 		m.recorded, m.recordedVoter, m.volumeRecordsVote = true, s.Voter, s.Voter && !w.memory
-	case GrantEmptyStart:
+	case model.GrantEmptyStart:
 		w.memberAt(s.Member).granted = true
-	case AdmitMember:
+	case model.AdmitMember:
 		m := w.memberAt(s.Member)
 		m.admitted, m.process, m.podTemplate = true, starting, m.template
-	case MarkLeaving:
+	case model.MarkLeaving:
 		w.memberNamed(s.Name).leaving = true
-	case ConfirmRemoval:
+	case model.ConfirmRemoval:
 		w.memberNamed(s.Name).removalConfirmed = true
-	case DeleteMember:
+	case model.DeleteMember:
 		w.drop(w.index(s.Name))
-	case PauseMember:
+	case model.PauseMember:
 		w.memberNamed(s.Name).paused = true
-	case ResumeMember:
+	case model.ResumeMember:
 		w.memberNamed(s.Name).paused = false
-	case AddLearner:
+	case model.AddLearner:
 		return w.addLearner(w.memberNamed(s.Name))
-	case Promote:
+	case model.Promote:
 		return w.promote(w.memberAt(s.Member))
-	case MoveLeader:
+	case model.MoveLeader:
 		return w.moveLeader(w.index(s.From.Name), w.index(s.To.Name))
-	case Remove:
+	case model.Remove:
 		return w.remove(w.memberAt(s.Member))
-	case RemoveUnknownMember:
+	case model.RemoveUnknownMember:
 		return w.removeUnknownMember(s.ID)
 	default:
 		return w.actOnRecords(s)
@@ -272,27 +275,27 @@ func (w *world) act(s Step) error {
 }
 
 // actOnRecords takes the steps that concern replacements, volumes and templates.
-func (w *world) actOnRecords(s Step) error {
+func (w *world) actOnRecords(s model.Step) error {
 	switch s := s.(type) {
-	case RecordReplacement:
+	case model.RecordReplacement:
 		m := w.memberNamed(s.Name)
-		m.replacementRecorded, m.moving = true, m.moving || IsMove(s.Reason)
-	case GiveUpMove:
+		m.replacementRecorded, m.moving = true, m.moving || model.IsMove(s.Reason)
+	case model.GiveUpMove:
 		m := w.memberNamed(s.Name)
 		m.replacementRecorded, m.moving, w.moveGivenUp = false, false, true
-	case AdoptVolume:
+	case model.AdoptVolume:
 		m := w.memberNamed(s.Name)
 		m.orphaned, m.recorded, m.recordedVoter, m.admitted, m.initialMember = false, false, false, true, false
-	case RestoreRecord:
+	case model.RestoreRecord:
 		w.memberNamed(s.Name).recorded, w.memberNamed(s.Name).recordedVoter = true, true
-	case SetAside:
+	case model.SetAside:
 		w.memberNamed(strings.TrimPrefix(s.Volume, volumePrefix)).volumeSetAside = true
 		w.dropForgottenMembers()
-	case UpdateMember:
+	case model.UpdateMember:
 		w.memberNamed(s.Name).template = w.target()
-	case RecordTemplate:
+	case model.RecordTemplate:
 		w.recordedTemplate = w.members[0].template
-	case RecordFailure:
+	case model.RecordFailure:
 		w.rolloutFailed = true
 	default:
 		return w.actOnDatabases(s)
@@ -316,7 +319,7 @@ const volumePrefix = "data-"
 // dropForgottenMembers drops members that have neither an EtcdMember, nor a usable volume, nor an entry in etcd.
 func (w *world) dropForgottenMembers() {
 	for i := w.n - 1; i >= 0; i-- {
-		if m := w.members[i]; m.orphaned && m.role == Unlisted && (m.volumeSetAside || m.lost) {
+		if m := w.members[i]; m.orphaned && m.role == model.Unlisted && (m.volumeSetAside || m.lost) {
 			w.drop(i)
 		}
 	}
@@ -333,10 +336,10 @@ func (w *world) create(m realMember) error {
 }
 
 func (w *world) createJoiner() error {
-	var c Cluster
+	var c model.Cluster
 	w.observe(&c)
 	err := w.create(realMember{ready: true})
-	if err == nil && GetsFormerSettings(c) {
+	if err == nil && lifecycle.GetsFormerSettings(c) {
 		w.members[w.n-1].template = w.recordedTemplate
 		w.members[w.n-1].podTemplate = w.recordedTemplate
 	}
@@ -361,20 +364,20 @@ func (w *world) drop(i int) {
 
 func (w *world) index(name string) int               { return int(name[0] - memberLetters[0]) }
 func (w *world) memberNamed(name string) *realMember { return &w.members[w.index(name)] }
-func (w *world) memberAt(r Ref) *realMember          { return w.memberNamed(r.Name) }
+func (w *world) memberAt(r model.Ref) *realMember    { return w.memberNamed(r.Name) }
 
 // lacksRoom reports whether no node takes the first Pod of a learner.
 func (w *world) lacksRoom(m realMember) bool {
-	return w.room > 0 && m.role == Learner && m.admitted && !m.orphaned && !m.removalConfirmed && m.process == noPod &&
+	return w.room > 0 && m.role == model.Learner && m.admitted && !m.orphaned && !m.removalConfirmed && m.process == noPod &&
 		w.count(func(o realMember) bool { return o.process != noPod }) >= w.room
 }
 
 func isStayingMember(m realMember) bool { return !m.leaving && !m.orphaned }
 func isUnhealthy(m realMember) bool     { return m.process == down || m.process == unreachable }
-func healthyVoter(m realMember) bool    { return m.role == Voter && m.process == up }
+func healthyVoter(m realMember) bool    { return m.role == model.Voter && m.process == up }
 
 func (w *world) hasUnhealthyVoter() bool {
-	return w.any(func(m realMember) bool { return m.role == Voter && isUnhealthy(m) })
+	return w.any(func(m realMember) bool { return m.role == model.Voter && isUnhealthy(m) })
 }
 
 // healthyVotersExcept counts the healthy voters other than m.
@@ -398,7 +401,7 @@ func (w *world) tick() bool {
 	if w.leader < 0 && w.hasQuorum() {
 		for i := range w.n { // the most inconvenient member wins: one that leaves, then the youngest
 			m := w.members[i]
-			if m.role == Voter && m.process.connected() && (w.leader < 0 || m.leaving || !w.members[w.leader].leaving) {
+			if m.role == model.Voter && m.process.connected() && (w.leader < 0 || m.leaving || !w.members[w.leader].leaving) {
 				w.leader = i
 			}
 		}
@@ -419,17 +422,17 @@ func (m *realMember) advance(memory bool, bad uint8) {
 	case isPodOutdated(*m) && m.process == down && (m.lost || bad>>m.podTemplate&1 == 0): // it is down for another reason than its template
 		m.podTemplate = m.template
 	case isPodOutdated(*m) && !memory:
-		m.process, m.ready = noPod, m.role != Voter
+		m.process, m.ready = noPod, m.role != model.Voter
 	case m.process == noPod && m.admitted && !m.lost:
 		m.process, m.podTemplate = starting, m.template
-		if m.broken || m.role == Unlisted {
+		if m.broken || m.role == model.Unlisted {
 			m.process = down
 		}
-	case m.process == starting && (m.role == Unlisted || bad>>m.podTemplate&1 > 0):
+	case m.process == starting && (m.role == model.Unlisted || bad>>m.podTemplate&1 > 0):
 		m.process = down
 	case m.process == starting:
 		m.process = up
-	case m.process == up && m.role == Learner:
+	case m.process == up && m.role == model.Learner:
 		m.caughtUp, m.ready = true, true
 	case m.process == up:
 		m.ready = true

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
 )
 
 func TestBootstrapCanBeChangedOnlyWhileTheClusterWaitsForADecision(t *testing.T) {
@@ -24,7 +24,7 @@ func TestBootstrapCanBeChangedOnlyWhileTheClusterWaitsForADecision(t *testing.T)
 		setStatus(fmt.Sprintf(
 			`"conditions":[{"type":"Ready","status":"False","reason":%q,"message":"","lastTransitionTime":"2026-01-01T00:00:00Z"}]`, reason))
 		for _, to := range []string{"{restore: {snapshotRef: {name: t}}}", "null", "{restore: {snapshotRef: {name: u}}}"} {
-			if err := change(t, o, "bootstrap: "+to); (err == nil) != plan.AwaitsInitialDataChoice(reason) {
+			if err := change(t, o, "bootstrap: "+to); (err == nil) != bootstrap.AwaitsInitialDataChoice(reason) {
 				t.Errorf("%s: change to %s: %v", reason, to, err)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // backUp copies all objects as Velero does: without UIDs, owners and statuses.
@@ -112,7 +112,7 @@ func TestReplacedMemberFromABackupIsDeleted(t *testing.T) {
 func (w *world) startEmpty() {
 	w.t.Helper()
 	c := w.cluster()
-	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(c.UID), false))
+	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, model.InitialDataChoice(string(c.UID), false))
 	w.must(w.store.Update(w.t.Context(), c))
 }
 

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/internal/launcher"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -27,7 +27,7 @@ func (k *kubelet) restartsContainer(ctx context.Context, pod *corev1.Pod) bool {
 	switch {
 	case limit > 0 && limit < k.defragNeeds && p.IsDefragmenting():
 		end.ExitCode, end.Reason = killed, "OOMKilled"
-	case !isWithdrawn && now.Time.Before(deadline) && p.Started().Before(deadline.Add(-plan.RestartWindow)):
+	case !isWithdrawn && now.Time.Before(deadline) && p.Started().Before(deadline.Add(-model.RestartWindow)):
 		end.Message = launcher.RestartMessage
 	default:
 		return false

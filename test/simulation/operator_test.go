@@ -23,6 +23,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/operator"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // meter is shared by all worlds. No test reads it.
@@ -113,7 +114,7 @@ func (m ruleMeter) CountStep(rule, step string, _ time.Duration, err error) {
 func (m ruleMeter) CountRefusal(rule, _ string) { m.note(rule) }
 
 // SetCluster asks the planner again, because no metric names the rule of a wait.
-func (m ruleMeter) SetCluster(_ types.NamespacedName, c plan.Cluster) {
+func (m ruleMeter) SetCluster(_ types.NamespacedName, c model.Cluster) {
 	if m.w.decided != nil {
 		m.note(plan.Next(c).Rule)
 	}

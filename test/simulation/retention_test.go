@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -124,7 +124,7 @@ func TestVolumesOfAClusterThatWasNotCopiedNeverExpire(t *testing.T) {
 	a.recreateAtOnce()
 	c := a.cluster() // the plugin refuses this choice, but a manifest can make it
 	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Volumes: &both}}
-	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(c.UID), true))
+	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, model.InitialDataChoice(string(c.UID), true))
 	a.must(a.store.Update(t.Context(), c))
 	a.waitFor("the cluster is ready", a.ready)
 	a.runFor(time.Minute)

@@ -26,7 +26,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/textfile"
 )
@@ -322,8 +323,8 @@ func (d *draft) printDraft(out io.Writer) error {
 
 // spaceWarnings returns what the operator will report about this quota on the volumes of spec.
 func spaceWarnings(quota int64, spec *v1alpha2.EtcdClusterSpec) []string {
-	space := plan.Space{Quota: quota, Volume: spec.Storage.Size.Value()}
-	for _, condition := range []plan.Condition{plan.QuotaNearVolumeSize(space), plan.SmallVolume(space)} {
+	sizes := model.Space{Quota: quota, Volume: spec.Storage.Size.Value()}
+	for _, condition := range []model.Condition{space.QuotaNearVolumeSize(sizes), space.SmallVolume(sizes)} {
 		if condition.Holds {
 			return []string{condition.Message}
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -104,7 +104,7 @@ func (f *copier) compareSettings(oldQuota int64) {
 		f.refuse("etcd %s cannot read the data of %s: use a version of at least %s", desired, old, old.MinorString())
 	}
 	switch {
-	case !plan.FitsQuota(f.status.DBSize, f.quota()):
+	case !model.FitsQuota(f.status.DBSize, f.quota()):
 		f.refuse("a database of %d MiB does not fit the quota of %d MiB: raise storage.size and options.quotaBackendBytes in --file",
 			f.status.DBSize>>20, f.quota()>>20)
 	case f.quota() < oldQuota:

@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/textfile"
 )
@@ -380,7 +380,7 @@ func (j *joiner) checkSpec() {
 		case running.MinorString() != desired.MinorString():
 			j.refuse("an old member runs etcd %s, and the new ones would run %s: use one minor version, and upgrade later", running, desired)
 		}
-		if !plan.FitsQuota(status.DBSize, j.quota()) {
+		if !model.FitsQuota(status.DBSize, j.quota()) {
 			j.refuse(`the database nearly fills its quota: run "etcdctl defrag", or raise options.quotaBackendBytes in --file`)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -34,7 +35,7 @@ func withSlowFollower() *observe.State {
 	for _, m := range s.Members {
 		m.Pod.Labels = resource.Pod(m.Object, resource.PodIntent{}).Labels
 	}
-	s.Objects[plan.ClientService] = s.Desired(plan.ClientService, plan.Cluster{})
+	s.Objects[model.ClientService] = s.Desired(model.ClientService, model.Cluster{})
 	report(s, v1alpha2.ConditionMembersSlow, metav1.ConditionTrue, "SlowDisk",
 		"demo-m4dzf has a slow disk; the client Service excludes demo-m4dzf")
 	return s

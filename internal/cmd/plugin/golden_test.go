@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 var update = flag.Bool("update", false, "write the golden files again")
@@ -98,7 +98,7 @@ var observations = map[string]func() *remote.Observation{
 		s := demoState(3)
 		s.Cluster.Status.ClusterID, s.MemberList = "", nil
 		s.Cluster.Status.LastProgressTime = new(metav1.NewTime(now.Add(-5 * time.Second)))
-		delete(s.Objects, plan.ClientService)
+		delete(s.Objects, model.ClientService)
 		for _, m := range s.Members {
 			m.Object.Status = v1alpha2.EtcdMemberStatus{Grant: &v1alpha2.StartGrant{State: v1alpha2.GrantOpen}}
 			m.Entry = nil
@@ -128,7 +128,7 @@ var observations = map[string]func() *remote.Observation{
 		m.Object.Spec.Bootstrap, m.Object.Status.IsVoter = false, false
 		m.Entry.Learner, m.Probe.Status.Learner = true, true // Entry points into the member list
 		m.Probe.Status.RaftAppliedIndex -= 800000
-		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget, plan.Cluster{})
+		s.Objects[model.DisruptionBudget] = s.Desired(model.DisruptionBudget, model.Cluster{})
 		publishStatus(s, time.Second)
 		return observationOf(s)
 	},
@@ -138,7 +138,7 @@ var observations = map[string]func() *remote.Observation{
 		publishStatus(s, 3*time.Hour)
 		s.Cluster.Spec.Replicas = new(int32(5))
 		s.Cluster.Generation++
-		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget, plan.Cluster{})
+		s.Objects[model.DisruptionBudget] = s.Desired(model.DisruptionBudget, model.Cluster{})
 		return observationOf(s)
 	},
 	// The cluster shrinks while a member is down. Only that member may be removed: removing a healthy one would cost the quorum.
@@ -146,7 +146,7 @@ var observations = map[string]func() *remote.Observation{
 		s := demoState(3)
 		s.Cluster.Spec.Replicas = new(int32(1))
 		stopAnswering(s.Members[1], true)
-		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget, plan.Cluster{})
+		s.Objects[model.DisruptionBudget] = s.Desired(model.DisruptionBudget, model.Cluster{})
 		publishStatus(s, 4*time.Second)
 		return observationOf(s)
 	},

@@ -13,14 +13,14 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // The evicted member still answers, but is about to stop.
 func TestNoMemberIsInterruptedDuringAnEviction(t *testing.T) {
 	s := roomyState(3)
 	evicted := s.Members[2].Object.Name
-	s.Objects[plan.DisruptionBudget].(*policyv1.PodDisruptionBudget).Status.DisruptedPods = map[string]metav1.Time{evicted: {Time: now}}
+	s.Objects[model.DisruptionBudget].(*policyv1.PodDisruptionBudget).Status.DisruptedPods = map[string]metav1.Time{evicted: {Time: now}}
 	for _, command := range []string{"defrag", "verify"} {
 		var calls []string
 		_, err := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, &calls, nil}}.run(t, command, "demo")

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -51,7 +52,7 @@ func namedState(cluster string, members []string) *observe.State {
 		},
 	}
 	s := &observe.State{
-		Cluster: c, Objects: map[plan.ObjectKind]client.Object{}, LastOrdinal: int64(n), MemberList: &etcd.MemberList{ClusterID: clusterID},
+		Cluster: c, Objects: map[model.ObjectKind]client.Object{}, LastOrdinal: int64(n), MemberList: &etcd.MemberList{ClusterID: clusterID},
 	}
 	for i := range int(n) {
 		addMember(s, i)
@@ -61,8 +62,8 @@ func namedState(cluster string, members []string) *observe.State {
 	}
 	template := resource.TemplateOf(s.Members[0].Object)
 	c.Status.Template = &template
-	for _, kind := range []plan.ObjectKind{plan.HeadlessService, plan.ClientService, plan.DisruptionBudget} {
-		s.Objects[kind] = s.Desired(kind, plan.Cluster{})
+	for _, kind := range []model.ObjectKind{model.HeadlessService, model.ClientService, model.DisruptionBudget} {
+		s.Objects[kind] = s.Desired(kind, model.Cluster{})
 	}
 	return s
 }
@@ -150,7 +151,7 @@ func publishStatus(s *observe.State, ago time.Duration) {
 		p := seen.Members[i]
 		line := v1alpha2.MemberSummary{
 			Name: p.Name, MemberID: m.Object.Status.MemberID, Healthy: p.Healthy(), Reason: p.ProblemReason(), Message: p.Problem,
-			Role: map[plan.Role]v1alpha2.MemberRole{plan.Voter: "voter", plan.Learner: "learner", plan.Unlisted: "unlisted"}[p.Role],
+			Role: map[model.Role]v1alpha2.MemberRole{model.Voter: "voter", model.Learner: "learner", model.Unlisted: "unlisted"}[p.Role],
 		}
 		if a := m.Probe.Status; a != nil {
 			line.Version, line.RaftIndexLag = a.Version, new(int64(0))

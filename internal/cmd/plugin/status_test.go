@@ -8,7 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // Any value of the annotation requests a replacement, except words for "no" such as "cancel". The expected text is the end of the
@@ -51,7 +51,7 @@ func TestAClusterThatCannotBeAskedIsNotCalledUnavailable(t *testing.T) {
 // Scripts connect as soon as all members are ready, whether they read that from the status or from the plugin.
 func TestStatusCountsOneMemberFewerUntilTheClientServiceExists(t *testing.T) {
 	s := demoState(3)
-	delete(s.Objects, plan.ClientService)
+	delete(s.Objects, model.ClientService)
 	if out, _ := (testEnv{state: s}).run(t, "status", "demo"); !strings.Contains(out, "2/3 members ready") {
 		t.Errorf("got:\n%s", out)
 	}

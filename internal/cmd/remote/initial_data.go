@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -52,7 +52,7 @@ func ConfirmInitialData(ctx context.Context, c client.Client, created *v1alpha2.
 	retained, err := RetainedVolumeNames(ctx, c, created)
 	if len(retained) > 0 {
 		decided := created.DeepCopy()
-		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(created.UID), true))
+		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, model.InitialDataChoice(string(created.UID), true))
 		err = c.Patch(ctx, decided, client.MergeFrom(created), options...)
 	}
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // lenientReader lets users observe a cluster without permission to read its Services, PDB or PVCs. It reconstructs the PVCs from the
@@ -72,14 +72,14 @@ func (r *lenientReader) noteUnreadable(kind string) {
 }
 
 // AssumeUnreadableValid marks the objects that could not be read as existing and correct.
-func (o *Observation) AssumeUnreadableValid(observed *plan.Cluster) {
+func (o *Observation) AssumeUnreadableValid(observed *model.Cluster) {
 	if slices.Contains(o.Unreadable, "PersistentVolumeClaim") {
 		observed.WrongOwners = nil
 	}
 	for i := range observed.Objects {
 		object := &observed.Objects[i]
 		kind := "Service"
-		if object.Kind == plan.DisruptionBudget {
+		if object.Kind == model.DisruptionBudget {
 			kind = "PodDisruptionBudget"
 		}
 		if slices.Contains(o.Unreadable, kind) && !object.Exists {

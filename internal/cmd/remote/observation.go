@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // Observation is the result of observing a cluster once.
@@ -29,8 +29,8 @@ type Observation struct {
 
 	OperatorAbsentFor time.Duration // time since the operator was last active; 0 if it runs, or if this is unknown
 
-	PlannerInput plan.Cluster     // the input of the operator's rules; its Members have the same order as State.Members
-	Decision     plan.Decision    // the result of these rules
+	PlannerInput model.Cluster    // the input of the operator's rules; its Members have the same order as State.Members
+	Decision     model.Decision   // the result of these rules
 	Unreadable   []string         // kinds that the user may not read; they are assumed to be correct
 	Failures     map[string]error // by member: why it could not be reached through the API server
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
@@ -54,10 +54,10 @@ func lacksOperatorPods(ctx context.Context, reader client.Reader) bool {
 }
 
 // queuedSlots infers from the status whether the cluster is queued for a concurrency slot. Only the operator knows the limits.
-func queuedSlots(c *v1alpha2.EtcdCluster) map[plan.Slot]string {
+func queuedSlots(c *v1alpha2.EtcdCluster) map[model.Slot]string {
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Reason == reasons.AwaitingTurn {
 		const why = "concurrency limit reached"
-		return map[plan.Slot]string{plan.ReplacementSlot: why, plan.RolloutSlot: why}
+		return map[model.Slot]string{model.ReplacementSlot: why, model.RolloutSlot: why}
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -194,7 +194,7 @@ func (w *world) advance() {
 }
 
 // observe returns the cluster as every controller sees it.
-func (w *world) observe() plan.Cluster {
+func (w *world) observe() model.Cluster {
 	w.t.Helper()
 	state, seen, err := w.Observer.Observe(w.t.Context(), demo)
 	kubetest.Must(w.t, err)

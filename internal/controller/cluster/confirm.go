@@ -7,13 +7,13 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // confirmingReader returns the reader for the second observation, which confirms a step. By default, it reads everything from the API
 // server. The steps listed here may use the cache for some kinds: they do not change etcd's member list, stop a member or delete anything.
-func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step plan.Step) client.Reader {
+func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step model.Step) client.Reader {
 	live := r.Observer.APIReader
 	cached := r.Observer.Cached
 	if dependsOnlyOnSpec(c, step) {
@@ -22,14 +22,14 @@ func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step plan.Step) c
 	// These kinds are safe to cache: a write to a stale Service or PDB conflicts, and a CA bundle is named by the hash of its content.
 	mostlyLive := kube.Mix(live, cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
 	switch step.(type) {
-	case plan.CreateInitialMember:
+	case model.CreateInitialMember:
 		if resource.IsFirstBootstrap(c) { // the member starts only after GrantEmptyStart, which reads Pods and volumes
 			return kube.Mix(mostlyLive, cached, &corev1.PodList{}, &corev1.PersistentVolumeClaimList{})
 		}
 		return mostlyLive
-	case plan.NameInitialMembers, plan.GrantEmptyStart:
+	case model.NameInitialMembers, model.GrantEmptyStart:
 		return mostlyLive
-	case plan.Apply, plan.RecordCluster, plan.RecordMember, plan.RecordTemplate: // they need Secrets only to authenticate
+	case model.Apply, model.RecordCluster, model.RecordMember, model.RecordTemplate: // they need Secrets only to authenticate
 		return kube.Mix(mostlyLive, cached, &corev1.Secret{})
 	default:
 		return live
@@ -37,7 +37,7 @@ func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step plan.Step) c
 }
 
 // dependsOnlyOnSpec reports whether a step applies the headless Service, or the PDB of a cluster that has never had a member.
-func dependsOnlyOnSpec(c *v1alpha2.EtcdCluster, step plan.Step) bool {
-	apply, ok := step.(plan.Apply)
-	return ok && (apply.Object == plan.HeadlessService || (c.Status.ClusterID == "" && c.Status.LastOrdinal == 0))
+func dependsOnlyOnSpec(c *v1alpha2.EtcdCluster, step model.Step) bool {
+	apply, ok := step.(model.Apply)
+	return ok && (apply.Object == model.HeadlessService || (c.Status.ClusterID == "" && c.Status.LastOrdinal == 0))
 }

@@ -10,15 +10,15 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestOnlyHarmlessStepsAreConfirmedWithCachedServices(t *testing.T) {
-	for step, want := range map[plan.Step]int{
-		plan.RecordMember{}: 2, plan.GrantEmptyStart{}: 2, plan.CreateInitialMember{}: 2,
-		plan.NameInitialMembers{}: 2, plan.CreateMember{}: 0, plan.MarkLeaving{}: 0, plan.DeleteMember{}: 0, plan.UpdateMember{}: 0,
-		plan.Apply{Object: plan.DisruptionBudget}: 2, plan.Apply{Object: plan.ClientService}: 2,
+	for step, want := range map[model.Step]int{
+		model.RecordMember{}: 2, model.GrantEmptyStart{}: 2, model.CreateInitialMember{}: 2,
+		model.NameInitialMembers{}: 2, model.CreateMember{}: 0, model.MarkLeaving{}: 0, model.DeleteMember{}: 0, model.UpdateMember{}: 0,
+		model.Apply{Object: model.DisruptionBudget}: 2, model.Apply{Object: model.ClientService}: 2,
 	} {
 		b, cached, ctx := newTestReconciler(t, nil, nil), 0, t.Context()
 		b.Observer.Cached = kubetest.Intercept(b.cached, func(kubetest.Request, func() error) error { cached++; return nil })
@@ -37,7 +37,7 @@ func TestOnlyHarmlessStepsAreConfirmedWithCachedServices(t *testing.T) {
 
 func TestANewClusterReadsVolumesAgainBeforeAnEmptyStart(t *testing.T) {
 	c := etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Status.InitialMembers, c.Status.LastOrdinal = []string{"a"}, 1 })
-	for step, want := range map[plan.Step]int{plan.CreateInitialMember{}: 1, plan.GrantEmptyStart{}: 3, plan.RecordCluster{}: 3} {
+	for step, want := range map[model.Step]int{model.CreateInitialMember{}: 1, model.GrantEmptyStart{}: 3, model.RecordCluster{}: 3} {
 		b, live, ctx := newTestReconciler(t, nil, nil), 0, t.Context()
 		b.Observer.APIReader = kubetest.Intercept(b.live, func(kubetest.Request, func() error) error { live++; return nil })
 		from := b.confirmingReader(c, step)

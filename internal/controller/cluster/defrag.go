@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // errOutdatedCRD means that the API server drops status.defragmentation of an EtcdMember, because its schema lacks that field.
@@ -24,7 +24,7 @@ var errOutdatedCRD = errors.New("the EtcdMember CRD is older than the operator: 
 //
 // The API server may have begun to refuse writes since the first reconcile, so the second reconcile also writes before it calls etcd. That
 // write contains the current time, because Kubernetes does not store a patch that changes nothing.
-func (r *Reconciler) defragmentOnRequest(ctx context.Context, s *observe.State, ref plan.Ref) error {
+func (r *Reconciler) defragmentOnRequest(ctx context.Context, s *observe.State, ref model.Ref) error {
 	m := s.Find(ref.Name)
 	record := m.Object.Status.Defragmentation.DeepCopy()
 	if request := m.Object.Annotations[v1alpha2.AnnotationDefrag]; record == nil || record.Request != request {

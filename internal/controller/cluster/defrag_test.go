@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 type defragCounter struct {
@@ -50,7 +50,7 @@ func TestMemberIsNotDefragmentedAgainAndAgainWhileNothingCanBeRecorded(t *testin
 				t.Fatal(err)
 			}
 			s := &observe.State{Members: []*observe.Member{m}}
-			_ = b.applyStep(t.Context(), s, plan.Cluster{}, plan.DefragmentOnRequest{Member: plan.Ref{Name: "demo-a"}})
+			_ = b.applyStep(t.Context(), s, model.Cluster{}, model.DefragmentOnRequest{Member: model.Ref{Name: "demo-a"}})
 			if err := b.live.Get(t.Context(), client.ObjectKeyFromObject(member), member); err != nil {
 				t.Fatal(err)
 			}

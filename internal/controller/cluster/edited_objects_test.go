@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -76,16 +76,16 @@ func TestAnEditedPodDoesNotChooseTheSuccessor(t *testing.T) {
 			}
 		})
 		r := newTestReconciler(t, nil, []client.Object{c})
-		look := func() (*observe.State, plan.Cluster) {
+		look := func() (*observe.State, model.Cluster) {
 			s, seen, err := r.Observer.ObserveLive(t.Context(), demo)
 			kubetest.Must(t, err)
-			source := plan.DataSource{Name: "data-a", Kind: plan.OnVolume}
+			source := model.DataSource{Name: "data-a", Kind: model.OnVolume}
 			s.Recovery().Sources = []*observe.RecoverySource{{DataSource: source, Restore: resource.RestoreMemberData("data-a", "data")}}
 			return s, seen
 		}
-		for _, step := range []plan.Step{plan.CreateSuccessorVolume{}, plan.CreateSuccessorPod{Source: "data-a"}} {
+		for _, step := range []model.Step{model.CreateSuccessorVolume{}, model.CreateSuccessorPod{Source: "data-a"}} {
 			s, _ := look()
-			kubetest.Must(t, r.applyStep(t.Context(), s, plan.Cluster{}, step))
+			kubetest.Must(t, r.applyStep(t.Context(), s, model.Cluster{}, step))
 		}
 		s, _ := look()
 		pod := s.Recovery().SuccessorPod().DeepCopy()

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/history"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
@@ -21,7 +21,7 @@ import (
 const maxMessageBytes = 960
 
 // eventNote returns the message of a decision, followed by its rule. docs/reference/rules.md lists the rules.
-func eventNote(d plan.Decision) string { return fitEvent(d.Message) + " [rule: " + d.Rule + "]" }
+func eventNote(d model.Decision) string { return fitEvent(d.Message) + " [rule: " + d.Rule + "]" }
 
 func fitEvent(message string) string {
 	if len(message) > maxMessageBytes {
@@ -30,8 +30,8 @@ func fitEvent(message string) string {
 	return message
 }
 
-func logStep(ctx context.Context, d plan.Decision, stepErr error) {
-	logger := log.FromContext(ctx).WithValues("rule", d.Rule, "step", plan.StepName(d.Step), "reason", d.Reason, "detail", d.Message)
+func logStep(ctx context.Context, d model.Decision, stepErr error) {
+	logger := log.FromContext(ctx).WithValues("rule", d.Rule, "step", model.StepName(d.Step), "reason", d.Reason, "detail", d.Message)
 	if stepErr != nil {
 		logger.Info("step failed", "error", stepErr) // not Error: conflicts and retries are routine, and Reconcile returns the others
 		return
@@ -40,22 +40,22 @@ func logStep(ctx context.Context, d plan.Decision, stepErr error) {
 }
 
 // recordStepEvent records an Event for a step.
-func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
+func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d model.Decision) {
 	eventType := corev1.EventTypeNormal
 	switch d.Step.(type) {
-	case plan.RecordFailure, plan.WithdrawRecommendation, plan.RelieveLeader:
+	case model.RecordFailure, model.WithdrawRecommendation, model.RelieveLeader:
 		eventType = corev1.EventTypeWarning
-	case plan.WithholdClients, plan.FreeClients, plan.BeginRestart:
+	case model.WithholdClients, model.FreeClients, model.BeginRestart:
 		if d.Reason != v1alpha2.ReasonDefragmenting {
 			eventType = corev1.EventTypeWarning
 		}
 	default:
 	}
-	r.Recorder.Eventf(c, nil, eventType, d.Reason, plan.StepName(d.Step), "%s", eventNote(d))
+	r.Recorder.Eventf(c, nil, eventType, d.Reason, model.StepName(d.Step), "%s", eventNote(d))
 }
 
 // recordTimedOutStep records the Event of a step that has timed out. If it has taken effect, no later reconcile would report it.
-func (r *Reconciler) recordTimedOutStep(c *v1alpha2.EtcdCluster, d plan.Decision, stepErr error) {
+func (r *Reconciler) recordTimedOutStep(c *v1alpha2.EtcdCluster, d model.Decision, stepErr error) {
 	if errors.Is(stepErr, etcd.ErrAmbiguous) && d.Advances() && !d.CausesOutage {
 		d.Message += "; the request to etcd timed out, but may have taken effect"
 		r.recordStepEvent(c, d)
@@ -96,7 +96,7 @@ func (r *Reconciler) recordConditionEvents(before, after *v1alpha2.EtcdCluster) 
 
 // recordTransition records an Event when the cluster becomes ready, stalls, or starts to wait for something that
 // needs attention.
-func (r *Reconciler) recordTransition(ctx context.Context, before, after *v1alpha2.EtcdCluster, d plan.Decision) {
+func (r *Reconciler) recordTransition(ctx context.Context, before, after *v1alpha2.EtcdCluster, d model.Decision) {
 	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionReady)
 	switch {
 	case was != nil && was.Reason == d.Reason:

@@ -16,13 +16,14 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestAQuotaNearTheVolumeSizeSetsAConditionAndRecordsOneEvent(t *testing.T) {
 	observed := healthyCluster(3)
-	observed.Space = plan.Space{Quota: 95, Volume: 100}
+	observed.Space = model.Space{Quota: 95, Volume: 100}
 	s := &observe.State{Cluster: etcdCluster(unchanged)}
 	before := s.Cluster.DeepCopy()
 	s.Cluster.Status = buildStatus(s, observed, plan.Next(observed), noon)
@@ -49,7 +50,7 @@ func TestANoSpaceAlarmRecordsOneEvent(t *testing.T) {
 	r := &Reconciler{Recorder: recorder}
 	for range 2 {
 		// An alarm is NOSPACE unless Corrupt is set. It stays, because a database of 1 byte exceeds the quota, which is 0 here.
-		observed := with(healthyCluster(3), func(c *plan.Cluster) { c.Alarms, c.Members[1].DBSize = []plan.Alarm{{ID: 1}}, 1 })
+		observed := with(healthyCluster(3), func(c *model.Cluster) { c.Alarms, c.Members[1].DBSize = []model.Alarm{{ID: 1}}, 1 })
 		before := s.Cluster.DeepCopy()
 		s.Cluster.Status = buildStatus(s, observed, plan.Next(observed), noon)
 		r.recordConditionEvents(before, s.Cluster)
@@ -63,7 +64,7 @@ func TestANoSpaceAlarmRecordsOneEvent(t *testing.T) {
 }
 
 func TestASmallVolumeIsReportedBeforeTheClusterHasFormed(t *testing.T) {
-	observed := plan.Cluster{Want: 3, Space: plan.Space{Quota: 128 << 20, Volume: 256 << 20}}
+	observed := model.Cluster{Want: 3, Space: model.Space{Quota: 128 << 20, Volume: 256 << 20}}
 	s := &observe.State{Cluster: etcdCluster(unchanged)}
 	before := s.Cluster.DeepCopy()
 	s.Cluster.Status = buildStatus(s, observed, plan.Next(observed), noon)
@@ -83,7 +84,7 @@ func TestARestoreFromPlainObjectsRecordsAnEvent(t *testing.T) {
 		s := &observe.State{Cluster: etcdCluster(unchanged), Members: []*observe.Member{{Object: &v1alpha2.EtcdMember{}, Pod: pod}}}
 		recorder := events.NewFakeRecorder(2)
 		r := &Reconciler{Recorder: recorder, Client: fake.NewClientBuilder().Build()}
-		_ = r.recordCluster(t.Context(), s, plan.RecordCluster{ClusterID: 1}) // the Event comes first, so that a crash does not lose it
+		_ = r.recordCluster(t.Context(), s, model.RecordCluster{ClusterID: 1}) // the Event comes first, so that a crash does not lose it
 		if len(recorder.Events) != want || want > 0 && <-recorder.Events != "Warning PlainDataRestored old.db" {
 			t.Errorf("the Events after the report %s are wrong", report)
 		}
@@ -94,7 +95,7 @@ func TestEventsOfDecisionsNameTheRuleWithinTheLengthLimit(t *testing.T) {
 	for _, message := range []string{"short", "x" + strings.Repeat("ä", 2000)} {
 		recorder := events.NewFakeRecorder(2)
 		r, c := &Reconciler{Recorder: recorder}, etcdCluster(unchanged)
-		d := plan.Decision{Step: plan.RecordFailure{}, Rule: "some-rule", Reason: "QuorumLost", Message: message, Status: progress.Waiting}
+		d := model.Decision{Step: model.RecordFailure{}, Rule: "some-rule", Reason: "QuorumLost", Message: message, Status: progress.Waiting}
 		r.recordStepEvent(c, d)
 		r.recordTransition(t.Context(), c, c, d)
 		close(recorder.Events)
@@ -111,7 +112,7 @@ func TestStepsAreLoggedWithAFixedMessageAndTheRule(t *testing.T) {
 	for message, err := range map[string]error{"step succeeded": nil, "step failed": errNoHealthyVoter} {
 		var line string
 		ctx := log.IntoContext(t.Context(), funcr.New(func(_, args string) { line = args }, funcr.Options{}))
-		logStep(ctx, plan.Decision{Step: plan.RecordFailure{}, Rule: "some-rule", Message: "varies"}, err)
+		logStep(ctx, model.Decision{Step: model.RecordFailure{}, Rule: "some-rule", Message: "varies"}, err)
 		if !strings.Contains(line, `"msg"="`+message+`" "rule"="some-rule"`) || strings.Contains(line, `"error"`) != (err != nil) {
 			t.Errorf("logged %s", line)
 		}

@@ -8,12 +8,12 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // relieveLeader transfers leadership away from a slow leader. It first records the attempt in status.lastHandover.
-func (r *Reconciler) relieveLeader(ctx context.Context, s *observe.State, step plan.RelieveLeader) error {
+func (r *Reconciler) relieveLeader(ctx context.Context, s *observe.State, step model.RelieveLeader) error {
 	attempt := &v1alpha2.Handover{From: step.From.Name, Time: metav1.NewTime(r.Now())}
 	if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.LastHandover = attempt }); err != nil {
 		return err

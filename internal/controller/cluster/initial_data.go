@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -55,5 +55,5 @@ func (r *Reconciler) recordInitialData(s *observe.State, st *v1alpha2.EtcdCluste
 	setToken(s, st)
 	st.FirstData = resource.InitialDataOf(s.Cluster)
 	st.FirstDataChosen = st.FirstData != nil ||
-		s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.InitialDataChoice(string(s.Cluster.UID), true)
+		s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == model.InitialDataChoice(string(s.Cluster.UID), true)
 }

@@ -9,7 +9,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/join"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -36,8 +37,8 @@ func (r *Reconciler) finishJoin(ctx context.Context, s *observe.State) error {
 
 // setJoin sets status.join. If the user has removed spec.join after quorum loss, the external members stay recorded until etcd lists none
 // of them: a recovery has to count their votes, and the join resumes if they return.
-func setJoin(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
-	hasExternal := slices.ContainsFunc(observed.UnknownMembers, func(m plan.UnknownMember) bool { return m.External })
+func setJoin(s *observe.State, observed model.Cluster, d model.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
+	hasExternal := slices.ContainsFunc(observed.UnknownMembers, func(m model.UnknownMember) bool { return m.External })
 	isAlone := (observed.HasMemberList && !hasExternal) || st.ClusterID == ""
 	switch c := s.Cluster; {
 	case resource.IsJoining(c):
@@ -52,11 +53,11 @@ func setJoin(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alp
 }
 
 func joinProgress(
-	s *observe.State, observed plan.Cluster, d plan.Decision, before v1alpha2.JoinStatus, now metav1.Time,
+	s *observe.State, observed model.Cluster, d model.Decision, before v1alpha2.JoinStatus, now metav1.Time,
 ) *v1alpha2.JoinStatus {
 	st := &v1alpha2.JoinStatus{Revision: before.Revision}
 	switch {
-	case plan.ReportsStageReached(observed, d):
+	case join.ReportsStageReached(observed, d):
 		st.Reached = s.Cluster.Spec.Join.Stage
 	case d.Status == progress.Stalled:
 		st.Obstacle = d.Message
@@ -67,12 +68,12 @@ func joinProgress(
 	if d.Advances() { // not in every reconcile, which would write the status after each write to etcd
 		st.Revision = max(st.Revision, s.CommonRevision())
 	}
-	if plan.SidesAgree(observed) {
+	if join.SidesAgree(observed) {
 		st.ComparedAt = new(ptr.Deref(before.ComparedAt, now))
 	}
 	st.Members = s.Join().ExternalMembers()
 	for i, m := range st.Members {
-		st.Members[i].MayStop = plan.ReportsMayStop(observed, d, m.PeerURL)
+		st.Members[i].MayStop = join.ReportsMayStop(observed, d, m.PeerURL)
 	}
 	return st
 }

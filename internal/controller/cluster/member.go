@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -24,7 +24,7 @@ var (
 
 // createInitialMember creates the EtcdMember for a name in status.initialMembers, the members that bootstrap the cluster. The name is
 // derived from the member's ordinal, so the ordinal is found by trying all that were given out.
-func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
+func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, observed model.Cluster, name string) error {
 	if resource.IsRebootstrapping(s.Cluster) {
 		return r.createSuccessorMember(ctx, s)
 	}
@@ -50,7 +50,7 @@ func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, 
 	return r.createMember(ctx, s, observed, intent)
 }
 
-func (r *Reconciler) createMember(ctx context.Context, s *observe.State, observed plan.Cluster, intent resource.MemberIntent) error {
+func (r *Reconciler) createMember(ctx context.Context, s *observe.State, observed model.Cluster, intent resource.MemberIntent) error {
 	m := s.Rollout(observed.RolloutChoice).NewMember(intent, observed)
 	err := r.Client.Create(ctx, m)
 	if apierrors.IsAlreadyExists(err) {
@@ -94,7 +94,7 @@ func (r *Reconciler) deleteCopy(ctx context.Context, o client.Object) error {
 
 // admitMember records the member list with which etcd expects a joining member to start, and the ID of the member in
 // that list.
-func (r *Reconciler) admitMember(ctx context.Context, s *observe.State, ref plan.Ref) error {
+func (r *Reconciler) admitMember(ctx context.Context, s *observe.State, ref model.Ref) error {
 	joining := s.Find(ref.Name)
 	return r.patchMember(ctx, joining.Object, func(m *v1alpha2.EtcdMember) {
 		m.Spec.InitialCluster = s.InitialCluster()
@@ -127,7 +127,7 @@ func (r *Reconciler) grantEmptyStart(ctx context.Context, s *observe.State, m *o
 }
 
 // recordMember records the ID of a member, whether it votes, and the volume that holds its data.
-func (r *Reconciler) recordMember(ctx context.Context, m *observe.Member, step plan.RecordMember) error {
+func (r *Reconciler) recordMember(ctx context.Context, m *observe.Member, step model.RecordMember) error {
 	return r.patchMemberStatus(ctx, m, func(st *v1alpha2.EtcdMemberStatus) {
 		st.MemberID = observe.FormatID(step.Member.ID)
 		st.IsVoter = step.Voter

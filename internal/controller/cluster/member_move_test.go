@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // Member a has two records: a move that was given up earlier, and the current move. GivenUp holds the reason for giving up.
@@ -26,7 +26,7 @@ func TestGivingUpAMoveDeletesTheRecordsOfEarlierAbandonedMoves(t *testing.T) {
 	if err := b.live.Get(t.Context(), demo, s.Cluster); err != nil {
 		t.Fatal(err)
 	}
-	if err := b.giveUpMove(t.Context(), s, plan.GiveUpMove{Name: "a", Why: "a quota"}); err != nil {
+	if err := b.giveUpMove(t.Context(), s, model.GiveUpMove{Name: "a", Why: "a quota"}); err != nil {
 		t.Fatal(err)
 	}
 	if got := s.Cluster.Status.Replacements; len(got) != 2 || got[0].Member != "b" || got[1].GivenUp != "a quota" {

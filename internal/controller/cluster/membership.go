@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // etcdTimeout limits one request to etcd that changes the cluster.
@@ -46,26 +46,26 @@ func addLearner(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) e
 
 // nudgeLearner appends a no-op entry to the Raft log, by disarming an alarm that a learner never has. A learner that has
 // received a large snapshot begins to serve only after it has applied one more entry.
-func nudgeLearner(ctx context.Context, s *observe.State, m plan.Ref) error {
+func nudgeLearner(ctx context.Context, s *observe.State, m model.Ref) error {
 	doing := "write a no-op Raft entry, so that learner " + m.Name + " begins to serve"
 	return callEtcd(ctx, s.VoterClient(), doing, nil, func(ctx context.Context, c etcd.Client) error {
 		return c.Disarm(ctx, etcd.Alarm{MemberID: m.ID, Type: etcd.AlarmNoSpace})
 	})
 }
 
-func promoteLearner(ctx context.Context, s *observe.State, m plan.Ref) error {
+func promoteLearner(ctx context.Context, s *observe.State, m model.Ref) error {
 	return callEtcd(ctx, s.VoterClient(), "promote "+m.Name, etcd.ErrNotLearner, func(ctx context.Context, c etcd.Client) error {
 		return c.Promote(ctx, m.ID)
 	})
 }
 
-func updatePeerURL(ctx context.Context, s *observe.State, m plan.Ref, url string) error {
+func updatePeerURL(ctx context.Context, s *observe.State, m model.Ref, url string) error {
 	return callEtcd(ctx, s.VoterClient(), "change the peer URL of "+m.Name+" to "+url, nil, func(ctx context.Context, c etcd.Client) error {
 		return c.UpdatePeerURL(ctx, m.ID, url)
 	})
 }
 
-func moveLeader(ctx context.Context, s *observe.State, from, to plan.Ref) error {
+func moveLeader(ctx context.Context, s *observe.State, from, to model.Ref) error {
 	doing := "transfer leadership from " + from.Name + " to " + to.Name
 	return callEtcd(ctx, s.VoterClient(), doing, nil, func(ctx context.Context, c etcd.Client) error { return c.MoveLeader(ctx, to.ID) })
 }
@@ -76,7 +76,7 @@ func removeMember(ctx context.Context, s *observe.State, id uint64, name string)
 	})
 }
 
-func disarmAlarm(ctx context.Context, s *observe.State, a plan.Alarm) error {
+func disarmAlarm(ctx context.Context, s *observe.State, a model.Alarm) error {
 	alarm := etcd.Alarm{MemberID: a.ID, Type: etcd.AlarmNoSpace}
 	if a.Corrupt {
 		alarm.Type = etcd.AlarmCorrupt
@@ -87,7 +87,7 @@ func disarmAlarm(ctx context.Context, s *observe.State, a plan.Alarm) error {
 
 // defragment starts the defragmentation of a member, and waits at most etcdTimeout for its end. etcd continues after the request was
 // cancelled, and serves no reads until it is done.
-func defragment(ctx context.Context, s *observe.State, m plan.Ref) error {
+func defragment(ctx context.Context, s *observe.State, m model.Ref) error {
 	return callEtcd(ctx, s.Find(m.Name).Probe.Client, "defragment "+m.Name, nil, func(ctx context.Context, c etcd.Client) error {
 		return c.Defragment(ctx)
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/patch"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -24,7 +25,7 @@ import (
 
 // recordPatches updates status.patches. It reports whether the observation is outdated, because the desired version may have changed.
 // Errors are only logged: they must not block a repair.
-func (r *Reconciler) recordPatches(ctx context.Context, s *observe.State, observed plan.Cluster, next plan.Decision) (outdated bool) {
+func (r *Reconciler) recordPatches(ctx context.Context, s *observe.State, observed model.Cluster, next model.Decision) (outdated bool) {
 	isUnused := s.Cluster.Spec.UpdateStrategy.Patches == nil && s.Cluster.Status.Patches == nil
 	if isUnused || observed.Disabled {
 		return false
@@ -69,7 +70,7 @@ func setPatches(st *v1alpha2.EtcdClusterStatus, in patch.Cluster, d patch.Decisi
 	}
 }
 
-func (r *Reconciler) patchInput(s *observe.State, observed plan.Cluster, next plan.Decision) patch.Cluster {
+func (r *Reconciler) patchInput(s *observe.State, observed model.Cluster, next model.Decision) patch.Cluster {
 	c := s.Cluster
 	in := patch.Cluster{
 		Record: patchRecord(ptr.Deref(c.Status.Patches, v1alpha2.PatchStatus{})), Now: r.Now().Truncate(time.Second),
@@ -85,13 +86,13 @@ func (r *Reconciler) patchInput(s *observe.State, observed plan.Cluster, next pl
 	current, _ := etcdversion.Parse(in.Current)
 	images := resource.ImagesFor(r.Observer.Images, c.Spec.Customization)
 	in.Newest = resource.RaiseToPatch(c, in.Current, images.NewestPatch(current).String())
-	in.HasBegun = slices.ContainsFunc(observed.Versions.Members, func(m plan.MemberVersion) bool { return m.Given == in.Target })
+	in.HasBegun = slices.ContainsFunc(observed.Versions.Members, func(m model.MemberVersion) bool { return m.Given == in.Target })
 	check := observed.StartupCheck
 	switch f := resource.FailedRollout(c); {
 	case f != nil:
 		in.Failure = observe.OneLine(f.Member + ": " + f.Reason + " " + f.Message)
 		in.MemberFailed = resource.IsVersionRolledBack(c)
-	case check.Result == plan.StartupRefused, check.Result == plan.StartupPrevented:
+	case check.Result == model.StartupRefused, check.Result == model.StartupPrevented:
 		in.Failure = observe.OneLine("the startup check failed: " + check.Message)
 	}
 	return in

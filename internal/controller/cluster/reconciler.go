@@ -20,6 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/refusal"
@@ -34,7 +36,7 @@ type Metrics interface {
 	// CountRefusal counts a decision to wait because an invariant forbids the next step.
 	CountRefusal(rule, invariant string)
 	// SetCluster sets the gauges of a cluster.
-	SetCluster(key types.NamespacedName, c plan.Cluster)
+	SetCluster(key types.NamespacedName, c model.Cluster)
 	// SetRollout sets how many members have the desired configuration, and whether the rollout has failed.
 	SetRollout(key types.NamespacedName, updated int, failed bool)
 	// SetRisk sets whether a check of "kubectl etcd doctor" warns about a cluster.
@@ -113,7 +115,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 
 // confirmStep observes the cluster again, without the cache, and takes the step only if it is still the next one.
 func (r *Reconciler) confirmStep(
-	ctx context.Context, from client.Reader, key types.NamespacedName, next plan.Decision, refused []plan.RefusedStep,
+	ctx context.Context, from client.Reader, key types.NamespacedName, next model.Decision, refused []model.RefusedStep,
 ) (reconcile.Result, error) {
 	state, observed, err := r.Observer.ObserveFrom(ctx, from, key)
 	if apierrors.IsNotFound(err) {
@@ -134,21 +136,21 @@ func (r *Reconciler) confirmStep(
 // takeStep takes a step that was confirmed without the cache. If the step fails and others do not depend on it, takeStep
 // continues with the next one: a quota that rejects a Service must not delay the replacement of a lost member.
 func (r *Reconciler) takeStep(
-	ctx context.Context, state *observe.State, observed plan.Cluster, next plan.Decision,
+	ctx context.Context, state *observe.State, observed model.Cluster, next model.Decision,
 ) (reconcile.Result, error) {
 	if next.CausesOutage {
 		r.recordStepEvent(state.Cluster, next)
 	}
 	started := r.Now()
 	err := r.recordAndApply(ctx, state, &observed, next.Step)
-	r.Metrics.CountStep(next.Rule, plan.StepName(next.Step), r.Now().Sub(started), err)
+	r.Metrics.CountStep(next.Rule, model.StepName(next.Step), r.Now().Sub(started), err)
 	logStep(ctx, next, err)
 	if err == nil || kube.IsConflict(err) {
 		return r.finishReconcile(ctx, state, observed, next, err)
 	}
 	r.recordTimedOutStep(state.Cluster, next, err)
 	r.limiter(next.Slot).Release(client.ObjectKeyFromObject(state.Cluster))
-	remaining, ok := plan.WithoutStep(observed, next, plan.StepFailure{Why: err.Error(), ByQuota: kube.QuotaExceeded.IsIn(err.Error())})
+	remaining, ok := plan.WithoutStep(observed, next, model.StepFailure{Why: err.Error(), ByQuota: kube.QuotaExceeded.IsIn(err.Error())})
 	if !ok {
 		return r.finishReconcile(ctx, state, observed, next, err)
 	}
@@ -163,7 +165,7 @@ func (r *Reconciler) takeStep(
 // finishReconcile updates status, Events and metrics, and returns when to reconcile again. A step that failed is no progress:
 // the status says what the cluster waits for. If etcd only refuses the step for now, no error is returned.
 func (r *Reconciler) finishReconcile(
-	ctx context.Context, state *observe.State, observed plan.Cluster, next plan.Decision, stepErr error,
+	ctx context.Context, state *observe.State, observed model.Cluster, next model.Decision, stepErr error,
 ) (reconcile.Result, error) {
 	if reason := retryReason(stepErr); reason != "" {
 		next = plan.AwaitEtcd(next, reason)
@@ -184,11 +186,11 @@ func (r *Reconciler) finishReconcile(
 }
 
 // priorityOf returns the priority of the next reconcile. With nil, it depends on how slow this reconcile was.
-func priorityOf(c *v1alpha2.EtcdCluster, observed plan.Cluster, d plan.Decision) *int {
+func priorityOf(c *v1alpha2.EtcdCluster, observed model.Cluster, d model.Decision) *int {
 	switch {
 	case d.Advances() && isDamaged(c):
 		return new(requeue.Healing)
-	case plan.IsSpareDueSoon(observed):
+	case lifecycle.IsSpareDueSoon(observed):
 		return new(requeue.OnTime)
 	}
 	return nil
@@ -196,8 +198,8 @@ func priorityOf(c *v1alpha2.EtcdCluster, observed plan.Cluster, d plan.Decision)
 
 // updateMetrics sets the gauges of the cluster. A cluster that version 0.5 of the operator created has no gauges until this operator has
 // the certificates to query its members. A joining cluster has none until it serves clients: they would raise alerts for days.
-func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed plan.Cluster) {
-	if observed.LegacyAdoption.AwaitsCertificates() || (observed.Join != nil && observed.Lacks(plan.ClientService)) {
+func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed model.Cluster) {
+	if observed.LegacyAdoption.AwaitsCertificates() || (observed.Join != nil && observed.Lacks(model.ClientService)) {
 		return
 	}
 	r.Metrics.SetCluster(client.ObjectKeyFromObject(c), observed)
@@ -206,4 +208,4 @@ func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed plan.Cluste
 	r.Metrics.SetRollout(client.ObjectKeyFromObject(c), int(c.Status.UpdatedMembers), failed)
 }
 
-func isNothing(s plan.Step) bool { return s == plan.Step(plan.Nothing{}) }
+func isNothing(s model.Step) bool { return s == model.Step(model.Nothing{}) }

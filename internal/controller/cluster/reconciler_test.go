@@ -23,7 +23,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 var demo = types.NamespacedName{Namespace: "ns", Name: "demo"}
@@ -159,7 +159,7 @@ func TestACompactionIsScheduledForTheHighestRevision(t *testing.T) {
 	for _, revision := range []int64{7, 9, 8} {
 		s.Members = append(s.Members, &observe.Member{Probe: observe.ProbeResult{Status: &etcd.Status{Revision: revision}}})
 	}
-	if err := b.applyStep(t.Context(), s, plan.Cluster{}, plan.ScheduleCompaction{}); err != nil {
+	if err := b.applyStep(t.Context(), s, model.Cluster{}, model.ScheduleCompaction{}); err != nil {
 		t.Fatal(err)
 	}
 	if got := s.Cluster.Status.Compaction; got == nil || got.Revision != 9 {
@@ -198,10 +198,10 @@ func TestAStepThatCausesAnOutageGetsItsEventBeforeItsWrite(t *testing.T) {
 		recorder := events.NewFakeRecorder(9)
 		api := &eventCounter{Client: b.live, events: recorder.Events}
 		b.Client, b.Recorder = api, recorder
-		next := plan.Decision{
-			Step: plan.UpdateMember{Name: m.Name}, Reason: "UpdatingMember", Message: "restarting the member", CausesOutage: outage,
+		next := model.Decision{
+			Step: model.UpdateMember{Name: m.Name}, Reason: "UpdatingMember", Message: "restarting the member", CausesOutage: outage,
 		}
-		observed := plan.Cluster{Members: []plan.Member{{Name: m.Name}}}
+		observed := model.Cluster{Members: []model.Member{{Name: m.Name}}}
 		if _, err := b.takeStep(t.Context(), state, observed, next); err != nil {
 			t.Fatal(err)
 		}
@@ -228,8 +228,8 @@ func TestAStepWithoutAnAnswerGetsItsEvent(t *testing.T) {
 		kubetest.Must(t, b.live.Get(t.Context(), demo, state.Cluster))
 		recorder := events.NewFakeRecorder(9)
 		b.Recorder = recorder
-		next := plan.Decision{Step: plan.CompactEarly{Revision: 7}, Reason: "DroppingHistory", Message: "dropping the history"}
-		_, err := b.takeStep(t.Context(), state, plan.Cluster{Members: []plan.Member{{}}}, next)
+		next := model.Decision{Step: model.CompactEarly{Revision: 7}, Reason: "DroppingHistory", Message: "dropping the history"}
+		_, err := b.takeStep(t.Context(), state, model.Cluster{Members: []model.Member{{}}}, next)
 		kubetest.Must(t, err)
 		close(recorder.Events)
 		if got := <-recorder.Events; strings.Contains(got, "dropping the history; the request to etcd timed out") != want {

@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -31,7 +32,7 @@ func (r *Reconciler) recordStatus(ctx context.Context, s *observe.State, change 
 // annotateWithUID annotates a bootstrapped cluster with its UID, so that a copy from a backup tool can be recognized. An existing value
 // stays: it serves the same purpose, and may come from Git. This is not a step, because a policy that rejects the annotation must not block
 // the cluster. The next reconcile retries.
-func (r *Reconciler) annotateWithUID(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) {
+func (r *Reconciler) annotateWithUID(ctx context.Context, c *v1alpha2.EtcdCluster, observed model.Cluster) {
 	if observed.ClusterID == 0 || observed.Disabled || observed.LegacyAdoption.InProgress || c.Annotations[v1alpha2.AnnotationUID] != "" {
 		return
 	}
@@ -46,7 +47,7 @@ func (r *Reconciler) annotateWithUID(ctx context.Context, c *v1alpha2.EtcdCluste
 
 // recordData writes what is known about the data on the objects that hold it. Like annotateWithUID it is no step: decisions use the same
 // facts before they are recorded, so a policy that rejects an annotation blocks nothing.
-func (r *Reconciler) recordData(ctx context.Context, s *observe.State, observed plan.Cluster) {
+func (r *Reconciler) recordData(ctx context.Context, s *observe.State, observed model.Cluster) {
 	if observed.Disabled || observed.LegacyAdoption.InProgress {
 		return
 	}
@@ -97,7 +98,7 @@ func (r *Reconciler) recordStandbyMember(ctx context.Context, s *observe.State, 
 }
 
 // recordPromotion makes the promotion of a standby final, even if a GitOps tool later reverts the spec or the annotations.
-func (r *Reconciler) recordPromotion(ctx context.Context, s *observe.State, step plan.RecordPromotion) error {
+func (r *Reconciler) recordPromotion(ctx context.Context, s *observe.State, step model.RecordPromotion) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.Promotion = &v1alpha2.PromotionStatus{Time: metav1.NewTime(r.Now()), KeepsAccess: step.KeepsAccess}
 	})
@@ -105,7 +106,7 @@ func (r *Reconciler) recordPromotion(ctx context.Context, s *observe.State, step
 
 // recordCluster records the cluster ID, and the archive point that the data was restored from. That point is the parent of the new
 // timeline.
-func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step plan.RecordCluster) error {
+func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step model.RecordCluster) error {
 	if notice := s.UnencryptedDataNotice(); notice != "" {
 		r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, reasons.PlainDataRestored, "Restore", "%s", notice)
 	}
@@ -120,7 +121,7 @@ func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step p
 	})
 }
 
-func (r *Reconciler) recordReplacement(ctx context.Context, s *observe.State, step plan.RecordReplacement) error {
+func (r *Reconciler) recordReplacement(ctx context.Context, s *observe.State, step model.RecordReplacement) error {
 	record := v1alpha2.ReplacementRecord{Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now()), LastOrdinal: s.LastOrdinal}
 	if pod := s.Find(step.Name).Pod; pod != nil {
 		record.Node = pod.Spec.NodeName
@@ -130,13 +131,13 @@ func (r *Reconciler) recordReplacement(ctx context.Context, s *observe.State, st
 
 // giveUpMove records why the move of a member to another node was given up. It deletes the records of earlier moves of that member that
 // were given up too.
-func (r *Reconciler) giveUpMove(ctx context.Context, s *observe.State, step plan.GiveUpMove) error {
+func (r *Reconciler) giveUpMove(ctx context.Context, s *observe.State, step model.GiveUpMove) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.Replacements = slices.DeleteFunc(st.Replacements, func(old v1alpha2.ReplacementRecord) bool {
 			return old.Member == step.Name && old.GivenUp != ""
 		})
 		for i := range st.Replacements {
-			if record := &st.Replacements[i]; record.Member == step.Name && plan.IsMove(record.Reason) && record.GivenUp == "" {
+			if record := &st.Replacements[i]; record.Member == step.Name && model.IsMove(record.Reason) && record.GivenUp == "" {
 				record.GivenUp = step.Why
 			}
 		}
@@ -170,7 +171,7 @@ func (r *Reconciler) recordRollout(ctx context.Context, s *observe.State, change
 }
 
 // recordFailure records in status.rollout that a member failed to start with the desired configuration, and when to retry, if at all.
-func (r *Reconciler) recordFailure(ctx context.Context, s *observe.State, step plan.RecordFailure) error {
+func (r *Reconciler) recordFailure(ctx context.Context, s *observe.State, step model.RecordFailure) error {
 	failed := &v1alpha2.FailedRollout{
 		Template: resource.TemplateHash(resource.Template(s.Cluster)), Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now()),
 	}
@@ -178,12 +179,14 @@ func (r *Reconciler) recordFailure(ctx context.Context, s *observe.State, step p
 		failed.Message = f.Message
 	}
 	if step.Retry {
-		failed.RetryTime = &metav1.Time{Time: r.Now().Add(plan.RefusedRetry)}
+		failed.RetryTime = &metav1.Time{Time: r.Now().Add(lifecycle.RefusedRetry)}
 	}
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Failed = failed })
 }
 
-func (r *Reconciler) recordStartupCheck(ctx context.Context, s *observe.State, observed plan.Cluster, step plan.RecordStartupCheck) error {
+func (r *Reconciler) recordStartupCheck(
+	ctx context.Context, s *observe.State, observed model.Cluster, step model.RecordStartupCheck,
+) error {
 	ro := s.Rollout(observed.RolloutChoice)
 	result := &v1alpha2.RehearsalStatus{
 		Template:    resource.StartupCheckHash(ro.Requested()),
@@ -196,7 +199,7 @@ func (r *Reconciler) recordStartupCheck(ctx context.Context, s *observe.State, o
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Rehearsal = result })
 }
 
-func (r *Reconciler) recordDowngrade(ctx context.Context, s *observe.State, d plan.Downgrade) error {
+func (r *Reconciler) recordDowngrade(ctx context.Context, s *observe.State, d model.Downgrade) error {
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) {
 		rollout.Downgrade = nil
 		if d.Target != "" {

@@ -8,11 +8,13 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/recovery"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// This file has the steps that record the phases of a recovery; plan.Recovery describes them. Each write fails if the EtcdCluster has
+// This file has the steps that record the phases of a recovery; model.Recovery describes them. Each write fails if the EtcdCluster has
 // changed since it was observed, so no phase begins after the user has canceled the request.
 
 func (r *Reconciler) changeRecovery(ctx context.Context, s *observe.State, change func(*v1alpha2.RecoveryStatus)) error {
@@ -20,16 +22,16 @@ func (r *Reconciler) changeRecovery(ctx context.Context, s *observe.State, chang
 }
 
 // beginRecovery records the request, with its deadline and the data source that the user has confirmed.
-func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase plan.RecoveryPhase) error {
+func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase model.RecoveryPhase) error {
 	c := s.Cluster
 	askedAt := resource.RecoveryRequestTime(c, r.Now())
 	recovery := &v1alpha2.RecoveryStatus{
 		Request: *c.Spec.Recovery.DeepCopy(), Phase: v1alpha2.RecoveryPhase(phase), StartedAt: metav1.NewTime(r.Now()),
 		PreviousClusterID: c.Status.ClusterID, Origin: resource.LastRecoverySource(c), FollowsSpec: true,
 		// If true, the successor starts with the last known good settings instead of the spec.
-		ProvenSettings: plan.MayRecoverWithLastGood(observe.BuildCluster(s, r.Now())),
+		ProvenSettings: recovery.MayRecoverWithLastGood(observe.BuildCluster(s, r.Now())),
 	}
-	if phase == plan.RecoveryChecking {
+	if phase == model.RecoveryChecking {
 		recovery.ExpiresAt = &metav1.Time{Time: askedAt.Add(observe.RecoveryTimeout(c, recovery.Request))}
 	}
 	if before := c.Status.Recovery; before != nil && recovery.PreviousClusterID == "" { // the last recovery never bootstrapped
@@ -55,26 +57,26 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 	observed := observe.BuildCluster(s, r.Now())
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		recovery := st.Recovery
+		record := st.Recovery
 		seen := observed.Recovery
-		if planned, ok := observed.PlannedData(); ok && seen.IsWithinLossBound(seen.ConfirmedLoss, planned) {
-			recovery.Data = observe.DescribeData(planned, seen.LossBoundOf(planned).Complete)
+		if planned, ok := safety.PlannedData(observed); ok && safety.IsWithinLossBound(seen, seen.ConfirmedLoss, planned) {
+			record.Data = observe.DescribeData(planned, safety.LossBoundOf(seen, planned).Complete)
 		}
-		limit := max(plan.StopTimeout, observed.ProgressDeadline)
-		recovery.LostSince = nil
+		limit := max(recovery.StopTimeout, observed.ProgressDeadline)
+		record.LostSince = nil
 		if st.QuorumLoss != nil && !observed.HasMemberList {
-			recovery.LostSince = &st.QuorumLoss.Since
-			limit = max(limit, observe.RecoveryTimeout(s.Cluster, recovery.Request))
+			record.LostSince = &st.QuorumLoss.Since
+			limit = max(limit, observe.RecoveryTimeout(s.Cluster, record.Request))
 		}
-		recovery.Phase = v1alpha2.RecoveryStopping
-		recovery.ExpiresAt = &metav1.Time{Time: r.Now().Add(limit)}
+		record.Phase = v1alpha2.RecoveryStopping
+		record.ExpiresAt = &metav1.Time{Time: r.Now().Add(limit)}
 		st.QuorumLoss = nil
 	})
 }
 
 // abortOrRestartRecovery records that a recovery has failed (which includes canceled and expired), or starts over. Both discard its
 // successor. Only a speculative one returns to the preparation: the recovery may have failed because its source is lost.
-func (r *Reconciler) abortOrRestartRecovery(ctx context.Context, s *observe.State, step plan.RecordRecovery) error {
+func (r *Reconciler) abortOrRestartRecovery(ctx context.Context, s *observe.State, step model.RecordRecovery) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		recovery := st.Recovery
 		wasStopping := recovery.Phase == v1alpha2.RecoveryStopping
@@ -113,7 +115,7 @@ func (r *Reconciler) commitToSource(ctx context.Context, s *observe.State, name 
 		recovery.Phase = v1alpha2.RecoveryReplacing
 		recovery.Restore = restore
 		recovery.ExpiresAt = nil
-		recovery.Data = observe.DescribeData(source.DataSource, observed.Recovery.LossBoundOf(source.DataSource).Complete)
+		recovery.Data = observe.DescribeData(source.DataSource, safety.LossBoundOf(observed.Recovery, source.DataSource).Complete)
 		if point := observe.FetchedPoint(s.Recovery().SuccessorPod()); point != nil && restore.Until != nil {
 			pinArchivePoint(recovery, point)
 		}

@@ -19,7 +19,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/recovery"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -33,7 +35,7 @@ import (
 var errIncompleteSecret = errors.New("the Secret lacks keys")
 
 // nameSuccessor reserves the ordinal of the next successor.
-func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, observed plan.Cluster, step plan.NameSuccessor) error {
+func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, observed model.Cluster, step model.NameSuccessor) error {
 	next := &v1alpha2.RecoverySuccessor{
 		Ordinal: s.LastOrdinal + 1, Since: metav1.NewTime(r.Now()), Beside: step.Beside, Speculative: step.Speculative,
 	}
@@ -47,17 +49,17 @@ func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, observ
 			return
 		}
 		st.QuorumLoss.Preparation = &v1alpha2.RecoveryPreparation{
-			State: v1alpha2.PreparationRunning, Successor: next, ProvenSettings: plan.MayRecoverWithLastGood(observed),
+			State: v1alpha2.PreparationRunning, Successor: next, ProvenSettings: recovery.MayRecoverWithLastGood(observed),
 		}
 	})
 }
 
 // createSuccessorVolume creates the PVC of the successor. On a shared volume, it records the successor's directory as unused instead, so
 // that the directory is deleted if the recovery fails.
-func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State, observed plan.Cluster) error {
+func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State, observed model.Cluster) error {
 	record := resource.SuccessorOf(s.Cluster)
 	if record.Beside == "" {
-		source, _ := observed.PlannedData()
+		source, _ := safety.PlannedData(observed)
 		return r.createOnce(ctx, resource.SuccessorPVC(s.Cluster, s.Recovery().RecordForCopyOf(source)))
 	}
 	pvc := s.Recovery().SuccessorPVC()
@@ -77,7 +79,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent(s.Cluster)}
 	in.IsChosen = s.Recovery().IsChosen(source)
 	for _, other := range s.Recovery().Sources { // another volume may turn out to be the newest
-		if other == source || (other.Kind == plan.OnVolume && source.Kind == plan.OnVolume) {
+		if other == source || (other.Kind == model.OnVolume && source.Kind == model.OnVolume) {
 			in.CopyBytes = max(in.CopyBytes, other.Bytes+other.LogBytes)
 		}
 	}
@@ -85,12 +87,12 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 		in.VolumeUID = pvc.UID
 	}
 	switch source.Kind {
-	case plan.OnVolume:
+	case model.OnVolume:
 		p.Source = "" // connectSuccessor names the volume later
-	case plan.InMember:
+	case model.InMember:
 		in.Survivor = resource.SurvivorAccess(s.Cluster, s.Find(source.Member).Object)
 		in.Proxy = nil
-	case plan.InSnapshot, plan.InArchive:
+	case model.InSnapshot, model.InArchive:
 		if err := r.checkStoreAccess(ctx, m); err != nil {
 			return err
 		}
@@ -149,7 +151,7 @@ func (r *Reconciler) agentIntent() resource.AgentIntent {
 }
 
 // createInspectionPod creates the Pod that inspects the data on a volume.
-func (r *Reconciler) createInspectionPod(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
+func (r *Reconciler) createInspectionPod(ctx context.Context, s *observe.State, observed model.Cluster, name string) error {
 	if resource.ActiveRecovery(s.Cluster) != nil {
 		if err := r.ensureTransferSecret(ctx, s.Cluster); err != nil {
 			return err
@@ -158,7 +160,7 @@ func (r *Reconciler) createInspectionPod(ctx context.Context, s *observe.State, 
 	source := s.Recovery().FindRecoverySource(name)
 	podName := resource.InspectionPodName(s.Cluster, name, source.InUse)
 	in := r.agentIntent()
-	in.SkipScan = !observed.Recovery.Successor.NeedsScan(source.DataSource)
+	in.SkipScan = !recovery.NeedsScan(observed.Recovery.Successor, source.DataSource)
 	return r.createVolumeHelper(ctx, s, resource.InspectionPod(s.Cluster, podName, source.Restore, in))
 }
 
@@ -235,7 +237,7 @@ func (r *Reconciler) deleteLeftover(ctx context.Context, o client.Object) error 
 	return nil
 }
 
-func (r *Reconciler) forgetData(ctx context.Context, s *observe.State, step plan.ForgetData) error {
+func (r *Reconciler) forgetData(ctx context.Context, s *observe.State, step model.ForgetData) error {
 	pvc := s.FindPVC(step.Volume)
 	isDeleted := func(d resource.UnusedData) bool { return d.Directory == step.Directory }
 	return r.recordUnusedData(ctx, pvc, slices.DeleteFunc(resource.UnusedDataOf(pvc), isDeleted))

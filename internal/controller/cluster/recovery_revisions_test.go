@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/revision"
 )
@@ -30,7 +30,7 @@ func TestARecoveryBeginsAtTheFloorUnlessTheClusterHasReachedIt(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.Recovery().Sources = []*observe.RecoverySource{{
-			Name: "data-a", Kind: plan.OnVolume, Restore: resource.RestoreMemberData("data-a", "data"),
+			Name: "data-a", Kind: model.OnVolume, Restore: resource.RestoreMemberData("data-a", "data"),
 		}}
 		if err := r.createSuccessorPod(t.Context(), s, "data-a"); err != nil {
 			t.Fatal(err)

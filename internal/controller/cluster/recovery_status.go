@@ -7,13 +7,15 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/recovery"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // setRecovery sets the parts of the status that describe a quorum loss and a recovery.
-func setRecovery(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
+func setRecovery(s *observe.State, observed model.Cluster, d model.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
 	st.HighestRevision = highestRevision(s, st.HighestRevision)
 	st.Recovery = recoveryProgress(st, observed, now)
 	if r, leader := st.Recovery, s.Leader(); r != nil && r.Phase == v1alpha2.RecoveryStopping && leader != nil && leader.PVC != nil {
@@ -21,7 +23,7 @@ func setRecovery(s *observe.State, observed plan.Cluster, d plan.Decision, st *v
 	}
 	st.QuorumLoss = quorumLoss(s, observed, d, st, now)
 	if st.Recovery != nil {
-		_, obstacle := plan.Recovering(observed, d)
+		_, obstacle := recovery.Recovering(observed, d)
 		st.Recovery.Obstacle = cmp.Or(v1alpha2.RecoveryObstacle(obstacle), v1alpha2.RecoveryUnhindered)
 	}
 }
@@ -41,19 +43,19 @@ func recoveryAfterStatusLoss(c *v1alpha2.EtcdCluster, now metav1.Time) *v1alpha2
 }
 
 // recoveryProgress returns status.recovery with the phase that the cluster has reached. During the re-bootstrap, it changes nothing.
-func recoveryProgress(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, now metav1.Time) *v1alpha2.RecoveryStatus {
+func recoveryProgress(st *v1alpha2.EtcdClusterStatus, observed model.Cluster, now metav1.Time) *v1alpha2.RecoveryStatus {
 	r := st.Recovery
 	if r == nil || st.ClusterID == "" {
 		return r
 	}
 	// observed is from before the step of this reconcile, which may have changed the phase and the cluster ID.
-	observed.Recovery.Phase = plan.RecoveryPhase(r.Phase)
+	observed.Recovery.Phase = model.RecoveryPhase(r.Phase)
 	observed.ClusterID = observe.ParseID(st.ClusterID)
 	r = r.DeepCopy()
-	r.Phase = v1alpha2.RecoveryPhase(plan.ReachedPhase(observed))
+	r.Phase = v1alpha2.RecoveryPhase(recovery.ReachedPhase(observed))
 	switch {
 	case r.Phase == v1alpha2.RecoveryChecking, r.Phase == v1alpha2.RecoveryStopping:
-		r.ExpiresAt = resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now.Time)
+		r.ExpiresAt = resource.RecoveryDeadline(r, recovery.ConfirmationTimeout, now.Time)
 	case r.Phase == v1alpha2.RecoveryGrowing && r.Phase != st.Recovery.Phase:
 		r.ServingSince = &now
 	}
@@ -74,19 +76,19 @@ func highestRevision(s *observe.State, before int64) int64 {
 	}
 }
 
-var remainingStates = map[plan.Remains]v1alpha2.RemainingState{
-	plan.Running: v1alpha2.MemberRunning, plan.Startable: v1alpha2.MemberStartable, plan.Gone: v1alpha2.MemberLost,
+var remainingStates = map[model.Remains]v1alpha2.RemainingState{
+	model.Running: v1alpha2.MemberRunning, model.Startable: v1alpha2.MemberStartable, model.Gone: v1alpha2.MemberLost,
 }
 
 // quorumLoss returns status.quorumLoss, or nil if the quorum is not lost.
 func quorumLoss(
-	s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time,
+	s *observe.State, observed model.Cluster, d model.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time,
 ) *v1alpha2.QuorumLossStatus {
 	active := resource.ActiveRecovery(s.Cluster)
-	if active == nil && observed.Recovery.Phase == plan.RecoveryStopping { // this reconcile has aborted it, so observed is outdated
+	if active == nil && observed.Recovery.Phase == model.RecoveryStopping { // this reconcile has aborted it, so observed is outdated
 		return st.QuorumLoss
 	}
-	if !plan.ReportsQuorumLoss(observed, d, st.QuorumLoss != nil) || (active != nil && active.Phase != v1alpha2.RecoveryChecking) {
+	if !recovery.ReportsQuorumLoss(observed, d, st.QuorumLoss != nil) || (active != nil && active.Phase != v1alpha2.RecoveryChecking) {
 		return nil
 	}
 	loss := &v1alpha2.QuorumLossStatus{Since: now}
@@ -97,9 +99,9 @@ func quorumLoss(
 	loss.Members = remainingVoters(observed)
 	_, number, isValid := resource.ParseRecoveryToken(loss.Token, s.Cluster.UID)
 	used := resource.LastRecoveryNumber(s.Cluster)
-	if active == nil && observed.Recovery.Phase != plan.RecoveryChecking { // a request has its own sources
+	if active == nil && observed.Recovery.Phase != model.RecoveryChecking { // a request has its own sources
 		isValid = setPlannedData(s, observed, loss) && number > used
-		loss.Preparation = preparation(resource.PreparationOf(st), plan.PreparationAfter(observed, d))
+		loss.Preparation = preparation(resource.PreparationOf(st), recovery.PreparationAfter(observed, d))
 	}
 	if !isValid {
 		loss.Token = resource.RecoveryToken(resource.QuorumToken, s.Cluster.UID, max(now.Unix(), used+1, number+1))
@@ -107,16 +109,16 @@ func quorumLoss(
 	return loss
 }
 
-func remainingVoters(observed plan.Cluster) (all []v1alpha2.RemainingMember) {
+func remainingVoters(observed model.Cluster) (all []v1alpha2.RemainingMember) {
 	for _, m := range observed.Members {
-		if m.Role == plan.Voter {
+		if m.Role == model.Voter {
 			all = append(all, v1alpha2.RemainingMember{Name: m.Name, State: remainingStates[observed.RemainsOf(m)], Message: m.Problem})
 		}
 	}
 	return all
 }
 
-func preparation(recorded v1alpha2.RecoveryPreparation, p plan.Preparation) *v1alpha2.RecoveryPreparation {
+func preparation(recorded v1alpha2.RecoveryPreparation, p model.Preparation) *v1alpha2.RecoveryPreparation {
 	if p.State == "" {
 		return nil
 	}
@@ -130,13 +132,13 @@ func preparation(recorded v1alpha2.RecoveryPreparation, p plan.Preparation) *v1a
 
 // setPlannedData lists the data sources in loss. It reports whether the best source is as good as the one that the status showed
 // before. If not, the token must change, so that the user has to confirm the larger data loss.
-func setPlannedData(s *observe.State, observed plan.Cluster, loss *v1alpha2.QuorumLossStatus) bool {
+func setPlannedData(s *observe.State, observed model.Cluster, loss *v1alpha2.QuorumLossStatus) bool {
 	shown := observe.LossBoundOf(loss.Data)
-	planned, ok := observed.PlannedData()
+	planned, ok := safety.PlannedData(observed)
 	loss.Data = nil
 	loss.Others = nil
 	if ok {
-		loss.Data = observe.DescribeData(planned, observed.Recovery.LossBoundOf(planned).Complete)
+		loss.Data = observe.DescribeData(planned, safety.LossBoundOf(observed.Recovery, planned).Complete)
 	}
 	for _, source := range observed.Recovery.Sources {
 		if source.Name != planned.Name {
@@ -144,5 +146,5 @@ func setPlannedData(s *observe.State, observed plan.Cluster, loss *v1alpha2.Quor
 		}
 	}
 	loss.Others = append(loss.Others, s.Recovery().OtherSnapshots...)
-	return observed.Recovery.IsWithinLossBound(shown, planned)
+	return safety.IsWithinLossBound(observed.Recovery, shown, planned)
 }

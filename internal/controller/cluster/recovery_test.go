@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -27,15 +27,15 @@ func TestARecoveryThatStartsOverBeginsAtHigherRevisions(t *testing.T) {
 		if err := r.live.Status().Update(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
-		for _, step := range []plan.Step{plan.CreateSuccessorPod{Source: "data-a"}, plan.ChooseData{Source: "data-a"}, plan.FormAgain{}} {
+		for _, step := range []model.Step{model.CreateSuccessorPod{Source: "data-a"}, model.ChooseData{Source: "data-a"}, model.FormAgain{}} {
 			s, _, err := r.Observer.ObserveLive(t.Context(), demo)
 			if err != nil {
 				t.Fatal(err)
 			}
 			s.Recovery().Sources = []*observe.RecoverySource{{
-				Name: "data-a", Kind: plan.OnVolume, Restore: resource.RestoreMemberData("data-a", "data"),
+				Name: "data-a", Kind: model.OnVolume, Restore: resource.RestoreMemberData("data-a", "data"),
 			}}
-			if err := r.applyStep(t.Context(), s, plan.Cluster{}, step); err != nil {
+			if err := r.applyStep(t.Context(), s, model.Cluster{}, step); err != nil {
 				t.Fatal(err)
 			}
 			c = s.Cluster

@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
@@ -19,20 +20,20 @@ import (
 
 // checkRefusal retries a rollout that Kubernetes had rejected, if a dry run of a new member passes. Any failed dry run only postpones the
 // retry: an error would block every repair while a webhook is down.
-func (r *Reconciler) checkRefusal(ctx context.Context, s *observe.State, observed plan.Cluster) error {
+func (r *Reconciler) checkRefusal(ctx context.Context, s *observe.State, observed model.Cluster) error {
 	err := r.dryRunMember(ctx, s, observed)
 	if err == nil || kube.IsDryRunUnsupported(err) {
 		return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Failed = nil })
 	}
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) {
 		rollout.Failed.Message = observe.OneLine(kube.Message(err)) + resource.RefusalHint(kube.Message(err))
-		rollout.Failed.RetryTime = &metav1.Time{Time: r.Now().Add(plan.RefusedRetry)}
+		rollout.Failed.RetryTime = &metav1.Time{Time: r.Now().Add(lifecycle.RefusedRetry)}
 	})
 }
 
 // dryRunMember checks whether Kubernetes would admit the PVC and Pod of a new member. An exceeded quota is ignored if deleting a spare or a
 // previous cluster's Pod would free enough of it.
-func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State, observed plan.Cluster) error {
+func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State, observed model.Cluster) error {
 	m := resource.Member(s.Rollout(observed.RolloutChoice).Requested(), resource.MemberIntent{Ordinal: s.LastOrdinal + 1})
 	m.UID = s.Cluster.UID // Kubernetes refuses an owner without one
 	if m.Spec.Storage.Medium != v1alpha2.StorageMediumMemory {

@@ -10,13 +10,14 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // recordAndApply records a remediation before its step, so that a crash cannot hide an attempt. It adds the record to observed.
-func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, observed *plan.Cluster, step plan.Step) error {
-	if attempts, isRemediation := plan.WithAttempt(*observed, step, r.Now()); isRemediation {
+func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, observed *model.Cluster, step model.Step) error {
+	if attempts, isRemediation := lifecycle.WithAttempt(*observed, step, r.Now()); isRemediation {
 		before := s.Cluster.DeepCopy()
 		if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Remedies = remediationRecords(attempts) }); err != nil {
 			return err
@@ -27,13 +28,14 @@ func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, obser
 	return r.applyStep(ctx, s, *observed, step)
 }
 
-func remediationRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecord) {
+func remediationRecords(attempts []model.Attempt) (records []v1alpha2.RemedyRecord) {
 	for _, a := range attempts {
 		record := v1alpha2.RemedyRecord{
 			Step: string(a.Step), Member: a.Member, Time: metav1.NewTime(a.At.Truncate(time.Second)), Attempts: int32(a.Times),
-			Figure: a.Step.Metric(), Before: a.Before, Outcome: string(a.Outcome), LimitsHash: a.LimitsHash, BytesInUse: a.BytesInUse,
+			Figure: lifecycle.RemediationMetric(a.Step), Before: a.Before, Outcome: string(a.Outcome), LimitsHash: a.LimitsHash,
+			BytesInUse: a.BytesInUse,
 		}
-		if a.Outcome != plan.OutcomePending {
+		if a.Outcome != model.OutcomePending {
 			record.After = &a.After
 		}
 		records = append(records, record)
@@ -42,11 +44,11 @@ func remediationRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecor
 }
 
 // recordRemediationEvents records an Event for each remediation that has just failed.
-func (r *Reconciler) recordRemediationEvents(before *v1alpha2.EtcdCluster, observed plan.Cluster) {
+func (r *Reconciler) recordRemediationEvents(before *v1alpha2.EtcdCluster, observed model.Cluster) {
 	for _, a := range observed.Remediations {
 		isSame := func(o v1alpha2.RemedyRecord) bool { return o.Step == string(a.Step) && o.Outcome == string(a.Outcome) }
 		if a.HasFailed() && !slices.ContainsFunc(before.Status.Remedies, isSame) {
-			r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, reasons.RemedyFailed, string(a.Step), "%s", a.Report())
+			r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, reasons.RemedyFailed, string(a.Step), "%s", lifecycle.ReportAttempt(a))
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -54,7 +54,7 @@ func (r *Reconciler) finishResize(ctx context.Context, m *observe.Member) error 
 	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { delete(o.Annotations, v1alpha2.AnnotationResize) })
 }
 
-func (r *Reconciler) takeRecommendation(ctx context.Context, s *observe.State, step plan.TakeRecommendation) error {
+func (r *Reconciler) takeRecommendation(ctx context.Context, s *observe.State, step model.TakeRecommendation) error {
 	a := autoscalingStatus(s, r.Now())
 	a.Current = v1alpha2.Recommendation{Requests: corev1.ResourceList{}, ScalesLimits: step.ScalesLimits}
 	for i, name := range resource.Resizable {
@@ -132,7 +132,7 @@ func firstAutoscalingStatus(s *observe.State, now time.Time) *v1alpha2.Autoscali
 	a.Current = resource.RecommendationIn(s.Cluster, s.Members[0].Object)
 	if len(a.Current.Requests) > 0 {
 		a.Previous = *a.Current.DeepCopy()
-		a.Method = string(plan.InPlaceOnly)
+		a.Method = string(model.InPlaceOnly)
 		a.Time = &metav1.Time{Time: now}
 		a.ResourcesHash = resource.ResourcesHash(s.Cluster.Spec.Resources)
 	}

@@ -10,13 +10,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/doctor"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
 // setRisks sets the condition AtRisk and its metric. It runs those checks of "kubectl etcd doctor" that need no further calls of etcd. The
 // condition has only the names of the checks that warn, because their details change all the time. It also sets WriteSizeLimited.
-func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed plan.Cluster) {
+func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed model.Cluster) {
 	subject := &doctor.Subject{Now: r.Now(), Cluster: s.Cluster, State: s, PlannerInput: observed}
 	var schedules v1alpha2.EtcdSnapshotScheduleList
 	subject.SchedulesKnown = r.Client.List(ctx, &schedules, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)) == nil

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -21,18 +22,18 @@ import (
 )
 
 // limitNames names each concurrency limit in messages.
-var limitNames = map[plan.Slot]string{
-	plan.ReplacementSlot: "limits.replacements", plan.RolloutSlot: "limits.rollouts", plan.MoveSlot: "built-in limit for moves",
+var limitNames = map[model.Slot]string{
+	model.ReplacementSlot: "limits.replacements", model.RolloutSlot: "limits.rollouts", model.MoveSlot: "built-in limit for moves",
 }
 
 // limiter returns the limiter for a kind of work. It is nil, which means unlimited, for work that needs no concurrency slot.
-func (r *Reconciler) limiter(kind plan.Slot) *slot.Limiter {
+func (r *Reconciler) limiter(kind model.Slot) *slot.Limiter {
 	switch kind {
-	case plan.ReplacementSlot:
+	case model.ReplacementSlot:
 		return r.Replacements
-	case plan.RolloutSlot:
+	case model.RolloutSlot:
 		return r.Rollouts
-	case plan.MoveSlot:
+	case model.MoveSlot:
 		return r.Moves
 	}
 	return nil
@@ -40,8 +41,8 @@ func (r *Reconciler) limiter(kind plan.Slot) *slot.Limiter {
 
 // decide returns the next decision. If its step needs a concurrency slot and none is free, decide plans again without that kind of work: a
 // cluster whose rollout is queued may still replace a member.
-func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) plan.Decision {
-	observed.NoSlot = map[plan.Slot]string{}
+func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observed model.Cluster) model.Decision {
+	observed.NoSlot = map[model.Slot]string{}
 	next := plan.Next(observed)
 	retryAfter := progress.IdleDelay
 	for next.Slot != 0 && observed.NoSlot[next.Slot] == "" {
@@ -64,8 +65,8 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observ
 }
 
 // acquireSlot returns 0 if the cluster has the slot, and otherwise when to retry.
-func (r *Reconciler) acquireSlot(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster, kind plan.Slot) time.Duration {
-	if kind == plan.RolloutSlot && observed.HasRolloutSlot {
+func (r *Reconciler) acquireSlot(ctx context.Context, c *v1alpha2.EtcdCluster, observed model.Cluster, kind model.Slot) time.Duration {
+	if kind == model.RolloutSlot && observed.HasRolloutSlot {
 		return 0
 	}
 	var unreadySince time.Time
@@ -73,7 +74,7 @@ func (r *Reconciler) acquireSlot(ctx context.Context, c *v1alpha2.EtcdCluster, o
 	if ready != nil && ready.Status != metav1.ConditionTrue {
 		unreadySince = ready.LastTransitionTime.Time
 	}
-	priority := precedence.OfCluster(kind.Rank(observed), unreadySince, r.Now())
+	priority := precedence.OfCluster(plan.RankInQueue(kind, observed), unreadySince, r.Now())
 	return r.limiter(kind).TryAcquire(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), Priority: priority})
 }
 
@@ -109,7 +110,7 @@ func replacingSince(st *v1alpha2.EtcdClusterStatus) time.Time {
 	}
 	for _, r := range st.Replacements {
 		// A replacement is over if the cluster has been ready since. The condition is written a moment after the record.
-		if !plan.IsMove(r.Reason) && ready.LastTransitionTime.Sub(r.Time.Time) < progress.IdleDelay {
+		if !model.IsMove(r.Reason) && ready.LastTransitionTime.Sub(r.Time.Time) < progress.IdleDelay {
 			return r.Time.Time
 		}
 	}
@@ -121,7 +122,7 @@ func RunningMoves(ctx context.Context, cached client.Reader, shard string) (slot
 	return runningWork(ctx, cached, shard, func(st *v1alpha2.EtcdClusterStatus) time.Time {
 		for _, r := range st.Replacements {
 			remains := slices.ContainsFunc(st.Members, func(m v1alpha2.MemberSummary) bool { return m.Name == r.Member })
-			if plan.IsMove(r.Reason) && r.GivenUp == "" && remains {
+			if model.IsMove(r.Reason) && r.GivenUp == "" && remains {
 				return r.Time.Time
 			}
 		}

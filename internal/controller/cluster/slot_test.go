@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
@@ -46,7 +46,7 @@ func (f *fleet) List(_ context.Context, list client.ObjectList, _ ...client.List
 }
 
 // pass decides for cluster i, writes its status, and reports whether it takes a step.
-func (f *fleet) pass(i int, observed plan.Cluster) bool {
+func (f *fleet) pass(i int, observed model.Cluster) bool {
 	c := &f.clusters[i]
 	if last := c.Status.LastProgressTime; last != nil {
 		observed.SinceLastStep = f.clock.Since(last.Time)
@@ -55,7 +55,7 @@ func (f *fleet) pass(i int, observed plan.Cluster) bool {
 	observed.HasRolloutSlot = recorded.HasRolloutSlot
 	observed.WasQueued = recorded.WasQueued
 	d := f.decide(f.t.Context(), c, observed)
-	if step, ok := d.Step.(plan.RecordReplacement); ok {
+	if step, ok := d.Step.(model.RecordReplacement); ok {
 		f.record(i, step.Reason)
 	}
 	c.Status = buildStatus(&observe.State{Cluster: c}, observed, d, f.Now())
@@ -68,28 +68,28 @@ func (f *fleet) record(i int, reason string) {
 	st.Replacements = append(st.Replacements, v1alpha2.ReplacementRecord{Member: "m0", Reason: reason, Time: metav1.NewTime(f.Now())})
 }
 
-func healthyVoters(n int) plan.Cluster {
-	c := plan.Cluster{Want: n, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true, MaxReplacementsPerHour: 5}
+func healthyVoters(n int) model.Cluster {
+	c := model.Cluster{Want: n, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true, MaxReplacementsPerHour: 5}
 	for i := range n {
-		m := plan.Member{Name: fmt.Sprint("m", i), ID: uint64(i + 1), Role: plan.Voter, Health: plan.Serves, Ready: true,
-			Membership: plan.Membership{Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true}}
+		m := model.Member{Name: fmt.Sprint("m", i), ID: uint64(i + 1), Role: model.Voter, Health: model.Serves, Ready: true,
+			Membership: model.Membership{Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true}}
 		m.UpFor, m.Quota, m.HasLastGoodTemplate = time.Hour, 1000, true
 		c.Members = append(c.Members, m)
 	}
-	c.Members[0].Health = plan.Leads
+	c.Members[0].Health = model.Leads
 	return c
 }
 
-func afterNodeLoss(voters int) plan.Cluster {
+func afterNodeLoss(voters int) model.Cluster {
 	c := healthyVoters(voters)
 	m := &c.Members[1]
-	m.Health, m.Ready, m.Lost, m.LossReason = plan.Silent, false, true, "NodeLost"
+	m.Health, m.Ready, m.Lost, m.LossReason = model.Silent, false, true, "NodeLost"
 	return c
 }
 
-func beforeRollout(database int64) plan.Cluster {
+func beforeRollout(database int64) model.Cluster {
 	c := healthyVoters(3)
-	c.Rollout = plan.Rollout{HasRecord: true, IsUntested: true}
+	c.Rollout = model.Rollout{HasRecord: true, IsUntested: true}
 	for i := range c.Members {
 		c.Members[i].RestartChanges, c.Members[i].DBSize = "options", database
 	}
@@ -97,7 +97,7 @@ func beforeRollout(database int64) plan.Cluster {
 }
 
 func TestHundredsOfClustersTakeSlotsWithTheEndangeredFirst(t *testing.T) {
-	for name, states := range map[string][2]plan.Cluster{ // odd clusters are the endangered ones
+	for name, states := range map[string][2]model.Cluster{ // odd clusters are the endangered ones
 		"a lost node":   {afterNodeLoss(5), afterNodeLoss(3)},
 		"changed specs": {beforeRollout(100), beforeRollout(700)},
 	} {
@@ -128,7 +128,7 @@ func TestHundredsOfClustersTakeSlotsWithTheEndangeredFirst(t *testing.T) {
 func TestRolloutThatHangsOrFailsGivesUpItsPlace(t *testing.T) {
 	hangs, fails := beforeRollout(0), healthyVoters(3)
 	hangs.Members[1].Lag, fails.Rollout.FailureMessage = 1e6, "m1: Crashing"
-	for after, first := range map[int]plan.Cluster{10: hangs, 1: fails} {
+	for after, first := range map[int]model.Cluster{10: hangs, 1: fails} {
 		f := newFleet(t, 2, 1)
 		f.pass(0, beforeRollout(0))
 		for minute := range after + 1 {
@@ -180,35 +180,35 @@ func TestReplacementIsOvertakenForHalfAnHourAtMost(t *testing.T) {
 }
 
 // withoutNode returns c with its last member in this role, and without a node.
-func withoutNode(c plan.Cluster, role plan.Role) plan.Cluster {
+func withoutNode(c model.Cluster, role model.Role) model.Cluster {
 	m := &c.Members[len(c.Members)-1]
 	m.Role = role
-	m.Health = plan.Silent
+	m.Health = model.Silent
 	m.Ready = false
 	m.Down = true
 	m.RestartChanges = ""
-	m.Failure = plan.Failure{LossReason: "Unschedulable", LacksCapacity: true, RecoversItself: true}
-	if role == plan.Learner {
-		m.Membership = plan.Membership{Admitted: true, StartGranted: true}
+	m.Failure = model.Failure{LossReason: "Unschedulable", LacksCapacity: true, RecoversItself: true}
+	if role == model.Learner {
+		m.Membership = model.Membership{Admitted: true, StartGranted: true}
 	}
 	return c
 }
 
-func beforeDrain() plan.Cluster {
+func beforeDrain() model.Cluster {
 	c := healthyVoters(1)
-	c.Members[0].Cordoned = plan.Yes
-	c.FreeNodes = []plan.Topology{{Node: "free"}}
+	c.Members[0].Cordoned = model.Yes
+	c.FreeNodes = []model.Topology{{Node: "free"}}
 	return c
 }
 
 func TestClusterThatWaitsForANodeHasNoPlace(t *testing.T) {
-	moving := withoutNode(healthyVoters(2), plan.Learner)
+	moving := withoutNode(healthyVoters(2), model.Learner)
 	moving.Want = 1
 	moving.Members[0].MoveReason = "NodeCordoned"
 	moving.Members[0].ReplacementRecorded = true
-	for name, tc := range map[string]struct{ before, stuck plan.Cluster }{
-		"replacement": {afterNodeLoss(3), withoutNode(healthyVoters(3), plan.Learner)},
-		"rollout":     {beforeRollout(0), withoutNode(beforeRollout(0), plan.Voter)},
+	for name, tc := range map[string]struct{ before, stuck model.Cluster }{
+		"replacement": {afterNodeLoss(3), withoutNode(healthyVoters(3), model.Learner)},
+		"rollout":     {beforeRollout(0), withoutNode(beforeRollout(0), model.Voter)},
 		"move":        {beforeDrain(), moving},
 	} {
 		f := newFleet(t, 2, 1)
@@ -231,7 +231,7 @@ func TestStuckReplacementsDelayAPossibleOneByMinutesAtMost(t *testing.T) {
 	for f.clock.Since(noon) < time.Minute || !f.pass(stuck, afterNodeLoss(3)) {
 		for i := range stuck {
 			if begun[i] {
-				f.pass(i, withoutNode(healthyVoters(3), plan.Learner))
+				f.pass(i, withoutNode(healthyVoters(3), model.Learner))
 			} else {
 				begun[i] = f.pass(i, afterNodeLoss(3))
 			}
@@ -250,7 +250,7 @@ func TestMovesTakeSlotsWithDrainsFirst(t *testing.T) {
 	for i := range crowded.Members {
 		crowded.Members[i].Topology.Node = "full"
 	}
-	states := []plan.Cluster{crowded, crowded, crowded, beforeDrain(), beforeDrain()}
+	states := []model.Cluster{crowded, crowded, crowded, beforeDrain(), beforeDrain()}
 	f := newFleet(t, len(states), 1)
 	var order []int
 	for round := range states {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 )
@@ -28,7 +28,7 @@ func (r *Reconciler) deleteStartupCheck(ctx context.Context, s *observe.State, f
 
 // createStartupCheck creates the startup check Pod. If Kubernetes rejects the Pod or its name is in use, the
 // startup check is recorded as prevented.
-func (r *Reconciler) createStartupCheck(ctx context.Context, s *observe.State, observed plan.Cluster) error {
+func (r *Reconciler) createStartupCheck(ctx context.Context, s *observe.State, observed model.Cluster) error {
 	pod := resource.StartupCheck(s.Rollout(observed.RolloutChoice).Requested(), resource.StartupCheckIntent{
 		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs,
 		EtcdImages: resource.DesiredImages(r.EtcdImages, s.Cluster),
@@ -36,7 +36,7 @@ func (r *Reconciler) createStartupCheck(ctx context.Context, s *observe.State, o
 	err := helperpod.Create(ctx, r.Client, pod)
 	if kube.IsRefusal(err) || apierrors.IsAlreadyExists(err) {
 		why := observe.OneLine(kube.Message(err)) + resource.RefusalHint(kube.Message(err))
-		return r.recordStartupCheck(ctx, s, observed, plan.RecordStartupCheck{Result: plan.StartupPrevented, Message: why})
+		return r.recordStartupCheck(ctx, s, observed, model.RecordStartupCheck{Result: model.StartupPrevented, Message: why})
 	}
 	return err
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 var errQuotaExceeded = errors.New("exceeded quota")
@@ -37,14 +37,14 @@ func TestAStartupCheckRecordsItsResultAndDeletesItsPod(t *testing.T) {
 		}
 		return s
 	}
-	for _, step := range []plan.Step{
-		plan.StartStartupCheck{}, plan.RecordStartupCheck{Result: plan.StartupRefused, Message: "no"}, plan.EndStartupCheck{},
+	for _, step := range []model.Step{
+		model.StartStartupCheck{}, model.RecordStartupCheck{Result: model.StartupRefused, Message: "no"}, model.EndStartupCheck{},
 	} {
 		s := readState()
-		if err := b.applyStep(t.Context(), s, plan.Cluster{}, step); err != nil {
+		if err := b.applyStep(t.Context(), s, model.Cluster{}, step); err != nil {
 			t.Fatalf("%T: %v", step, err)
 		}
-		if _, made := step.(plan.StartStartupCheck); made {
+		if _, made := step.(model.StartStartupCheck); made {
 			if pod := readState().StartupCheck; pod == nil || pod.Spec.Containers[0].Image != "etcd:v3.6.16" {
 				t.Fatalf("the startup check has no Pod with the version of the spec: %v", pod)
 			}
@@ -76,7 +76,7 @@ func TestARejectedStartupCheckPodIsRecordedAsPrevented(t *testing.T) {
 			if err := b.live.Get(t.Context(), demo, s.Cluster); err != nil {
 				t.Fatal(err)
 			}
-			stepErr := b.applyStep(t.Context(), s, plan.Cluster{}, plan.StartStartupCheck{})
+			stepErr := b.applyStep(t.Context(), s, model.Cluster{}, model.StartStartupCheck{})
 			r := s.Cluster.Status.Rollout
 			if apierrors.IsInternalError(err) {
 				if stepErr == nil || r != nil {
@@ -107,7 +107,7 @@ func TestAStartupCheckPodIsForceDeletedOnlyIfTheStepIsForced(t *testing.T) {
 	for _, forced := range []bool{false, true} {
 		api := &deleteRecorder{}
 		s := &observe.State{StartupCheck: &corev1.Pod{}}
-		if err := (&Reconciler{Client: api}).applyStep(t.Context(), s, plan.Cluster{}, plan.EndStartupCheck{Forced: forced}); err != nil {
+		if err := (&Reconciler{Client: api}).applyStep(t.Context(), s, model.Cluster{}, model.EndStartupCheck{Forced: forced}); err != nil {
 			t.Fatal(err)
 		}
 		if grace := api.options.GracePeriodSeconds; forced != (grace != nil && *grace == 0) || api.options.Preconditions == nil {

@@ -17,20 +17,24 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
 // updateStatus writes the status of the cluster if it has changed, and records Events for steps and for important
 // changes.
-func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observed plan.Cluster, d plan.Decision, stepErr error) error {
+func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observed model.Cluster, d model.Decision, stepErr error) error {
 	if stepErr == nil && isQuiet(s.Cluster, observed, d.Step) {
 		return nil
 	}
 	if d.Advances() && stepErr == nil && !d.CausesOutage {
 		r.recordStepEvent(s.Cluster, d)
 	}
-	if plan.IsOptionalCompaction(d.Step) && stepErr == nil {
+	if model.IsOptionalCompaction(d.Step) && stepErr == nil {
 		return nil // the next reconcile follows at once
 	}
 	before := s.Cluster.DeepCopy()
@@ -57,7 +61,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 
 // buildStatus returns the new status. It has no side effects: it keeps recorded facts, and derives everything else
 // from what was observed.
-func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now time.Time) v1alpha2.EtcdClusterStatus {
+func buildStatus(s *observe.State, observed model.Cluster, d model.Decision, now time.Time) v1alpha2.EtcdClusterStatus {
 	old := s.Cluster.Status
 	st := *old.DeepCopy()
 	st.ObservedGeneration = s.Cluster.Generation
@@ -70,7 +74,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	}
 	st.Observed = resource.ObservedSpec(s.Cluster)
 	st.Requests = resource.RecordRequests(s.Cluster)
-	clients, _ := s.Objects[plan.ClientService].(*corev1.Service)
+	clients, _ := s.Objects[model.ClientService].(*corev1.Service)
 	st.ExternalEndpoints = resource.ExternalEndpoints(s.Cluster, clients)
 	st.Selector = selectorOf(s.Cluster, observed)
 	st.LastOrdinal = max(old.LastOrdinal, s.LastOrdinal)
@@ -82,7 +86,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	clearOutdatedFailure(s.Cluster, &st)
 	keepPeerTLS(s, &st)
 	st.Autoscaling = autoscalingStatus(s, now)
-	st.OldestClusterVersion = observed.Versions.OldestSoFar()
+	st.OldestClusterVersion = upgrade.OldestSoFar(observed.Versions)
 	if oldest := observed.Versions.OldestUsable(); oldest != (etcdversion.Version{}) {
 		st.ClusterVersion = oldest.MinorString()
 	}
@@ -132,7 +136,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 
 // selectorOf returns the selector for the Pods of the members. While a cluster of version 0.5 of the operator is being adopted, some Pods
 // may lack the new labels, so the old selector stays.
-func selectorOf(c *v1alpha2.EtcdCluster, observed plan.Cluster) string {
+func selectorOf(c *v1alpha2.EtcdCluster, observed model.Cluster) string {
 	if observed.LegacyAdoption.InProgress {
 		return c.Status.Selector
 	}
@@ -140,8 +144,8 @@ func selectorOf(c *v1alpha2.EtcdCluster, observed plan.Cluster) string {
 }
 
 // corruptSince returns when the CORRUPT alarm was first seen. While no member responds, the previous value stays.
-func corruptSince(s *observe.State, observed plan.Cluster, before *metav1.Time, now time.Time) *metav1.Time {
-	raised := plan.IsCorrupt(observed)
+func corruptSince(s *observe.State, observed model.Cluster, before *metav1.Time, now time.Time) *metav1.Time {
+	raised := model.IsCorrupt(observed)
 	switch {
 	case raised && before == nil:
 		return &metav1.Time{Time: now.Truncate(time.Second)}
@@ -152,13 +156,13 @@ func corruptSince(s *observe.State, observed plan.Cluster, before *metav1.Time, 
 }
 
 // currentCompaction returns status.compaction.
-func currentCompaction(observed plan.Cluster, before *v1alpha2.HistoryCompaction, now time.Time) *v1alpha2.HistoryCompaction {
-	switch plan.NextMark(observed) {
-	case plan.SetMark:
+func currentCompaction(observed model.Cluster, before *v1alpha2.HistoryCompaction, now time.Time) *v1alpha2.HistoryCompaction {
+	switch space.NextMark(observed) {
+	case space.SetMark:
 		return &v1alpha2.HistoryCompaction{
 			Revision: observed.History.Revision, Time: metav1.NewTime(now.Truncate(time.Second)), BytesInUse: observed.MostInUse(),
 		}
-	case plan.DropMark:
+	case space.DropMark:
 		return nil
 	default:
 		return before
@@ -214,8 +218,8 @@ func setConditions(conditions condition.Writer, all []plan.TypedCondition) {
 
 // recentReplacements returns the recorded replacements that still count: those of the last hour, and those that have
 // not finished. The record of a member that has recovered expires, so that its next loss needs a new decision.
-func recentReplacements(records []v1alpha2.ReplacementRecord, observed plan.Cluster, now time.Time) []v1alpha2.ReplacementRecord {
+func recentReplacements(records []v1alpha2.ReplacementRecord, observed model.Cluster, now time.Time) []v1alpha2.ReplacementRecord {
 	return slices.DeleteFunc(slices.Clone(records), func(r v1alpha2.ReplacementRecord) bool {
-		return !observe.Replacement(r, now).IsRecent() && !observed.IsReplacing(r.Member)
+		return !lifecycle.IsRecentReplacement(observe.Replacement(r, now)) && !observed.IsReplacing(r.Member)
 	})
 }

@@ -15,34 +15,35 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
-func voter(name string) plan.Member {
-	return plan.Member{
-		Name: name, ID: 1, Role: plan.Voter, Health: plan.Serves, Ready: true,
+func voter(name string) model.Member {
+	return model.Member{
+		Name: name, ID: 1, Role: model.Voter, Health: model.Serves, Ready: true,
 		Admitted: true, Recorded: true, RecordedVoter: true,
 	}
 }
 
 // healthyCluster returns a cluster of three healthy voters whose spec asks for want members. Listed means that the operator could read
 // the member list from a quorum.
-func healthyCluster(want int) plan.Cluster {
-	return plan.Cluster{
+func healthyCluster(want int) model.Cluster {
+	return model.Cluster{
 		Want: want, ClusterID: 0xc1, HasMemberList: true, OrdinalsRecorded: true, ProgressDeadline: 10 * time.Minute,
-		Members: []plan.Member{voter("a"), voter("b"), voter("c")},
+		Members: []model.Member{voter("a"), voter("b"), voter("c")},
 	}
 }
 
-func with(c plan.Cluster, change func(*plan.Cluster)) plan.Cluster {
+func with(c model.Cluster, change func(*model.Cluster)) model.Cluster {
 	change(&c)
 	return c
 }
 
 // statusOf returns the status of c, as the reconciler builds it.
-func statusOf(c plan.Cluster) v1alpha2.EtcdClusterStatus {
+func statusOf(c model.Cluster) v1alpha2.EtcdClusterStatus {
 	s := &observe.State{Cluster: &v1alpha2.EtcdCluster{Name: "demo", Generation: 2}}
 	return buildStatus(s, c, plan.Next(c), noon)
 }
@@ -50,7 +51,7 @@ func statusOf(c plan.Cluster) v1alpha2.EtcdClusterStatus {
 // kstatus is the library with which tools such as Flux decide whether an object is current (done), in progress or failed.
 func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 	for name, tc := range map[string]struct {
-		observed  plan.Cluster
+		observed  model.Cluster
 		want      status.Status
 		ready     metav1.ConditionStatus
 		available metav1.ConditionStatus
@@ -60,41 +61,41 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 			healthyCluster(5), status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionTrue,
 		},
 		"a paused cluster is current but not available": {
-			with(healthyCluster(0), func(c *plan.Cluster) {
+			with(healthyCluster(0), func(c *model.Cluster) {
 				c.HasMemberList = false
 				for i := range c.Members {
-					c.Members[i] = plan.Member{Name: "x", Role: plan.Voter, ShouldPause: true, Presence: plan.PodStopped}
+					c.Members[i] = model.Member{Name: "x", Role: model.Voter, ShouldPause: true, Presence: model.PodStopped}
 				}
 			}),
 			status.CurrentStatus, metav1.ConditionTrue, metav1.ConditionFalse,
 		},
 		"a forming cluster is in progress": {
-			plan.Cluster{Want: 3, InitialMembers: []string{"a"},
-				Members: []plan.Member{{Name: "a", InitialMember: true}}},
+			model.Cluster{Want: 3, InitialMembers: []string{"a"},
+				Members: []model.Member{{Name: "a", InitialMember: true}}},
 			status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionFalse,
 		},
 		"a cluster without quorum is in progress, because it may recover by itself": {
-			with(healthyCluster(3), func(c *plan.Cluster) {
+			with(healthyCluster(3), func(c *model.Cluster) {
 				c.HasMemberList = false
 				for i := range c.Members {
-					c.Members[i].Health, c.Members[i].Ready = []plan.Health{plan.Responds, plan.Silent, plan.Silent}[i], false
+					c.Members[i].Health, c.Members[i].Ready = []model.Health{model.Responds, model.Silent, model.Silent}[i], false
 				}
 			}),
 			status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionFalse,
 		},
 		// An alarm is NOSPACE unless Corrupt is set. It stays, because a database of 1 byte exceeds the quota, which is 0 here.
 		"a cluster without space is current but not available, because it rejects writes": {
-			with(healthyCluster(3), func(c *plan.Cluster) {
-				c.Alarms, c.Members[1].DBSize = []plan.Alarm{{ID: 1}}, 1
+			with(healthyCluster(3), func(c *model.Cluster) {
+				c.Alarms, c.Members[1].DBSize = []model.Alarm{{ID: 1}}, 1
 			}),
 			status.CurrentStatus, metav1.ConditionTrue, metav1.ConditionFalse,
 		},
 		"a cluster whose Service name is taken has failed, because a user must resolve that": {
-			with(healthyCluster(3), func(c *plan.Cluster) { c.NameConflicts = []string{"Service demo"} }),
+			with(healthyCluster(3), func(c *model.Cluster) { c.NameConflicts = []string{"Service demo"} }),
 			status.FailedStatus, metav1.ConditionFalse, metav1.ConditionTrue,
 		},
 		"a cluster with a member that is not ready is in progress and available": {
-			with(healthyCluster(3), func(c *plan.Cluster) { c.Members[2].Health, c.Members[2].Ready = plan.Responds, false }),
+			with(healthyCluster(3), func(c *model.Cluster) { c.Members[2].Health, c.Members[2].Ready = model.Responds, false }),
 			status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionTrue,
 		},
 	} {
@@ -132,7 +133,7 @@ func TestThePlannerNamesItsConditionsAsTheAPIDoes(t *testing.T) {
 		v1alpha2.ConditionEvenSize, v1alpha2.ConditionSpareReady, v1alpha2.ConditionComparisonRequested, v1alpha2.ConditionRecovering,
 	}
 	var got []string
-	for _, c := range plan.Conditions(healthyCluster(3), plan.Decision{}) {
+	for _, c := range plan.Conditions(healthyCluster(3), model.Decision{}) {
 		got = append(got, c.Type)
 	}
 	if !slices.Equal(got, want) {
@@ -150,8 +151,8 @@ func TestAnEvenNumberOfMembersSetsACondition(t *testing.T) {
 }
 
 func TestAMissedProgressDeadlineIsReportedAndDoesNotStallTheCluster(t *testing.T) {
-	overdue := with(healthyCluster(3), func(c *plan.Cluster) {
-		c.Members[2].Health = plan.Responds
+	overdue := with(healthyCluster(3), func(c *model.Cluster) {
+		c.Members[2].Health = model.Responds
 		c.SinceLastStep = c.ProgressDeadline
 	})
 	st := statusOf(overdue)
@@ -166,9 +167,9 @@ func TestAMissedProgressDeadlineIsReportedAndDoesNotStallTheCluster(t *testing.T
 
 // A nudge is a write without effect that helps a learner start. It may be repeated for ever, so it must not reset the progress deadline.
 func TestANudgeDoesNotCountAsProgress(t *testing.T) {
-	for step, want := range map[plan.Step]bool{plan.Nudge{}: false, plan.Nothing{}: false, plan.Promote{}: true} {
+	for step, want := range map[model.Step]bool{model.Nudge{}: false, model.Nothing{}: false, model.Promote{}: true} {
 		s := &observe.State{Cluster: &v1alpha2.EtcdCluster{}}
-		if st := buildStatus(s, plan.Cluster{}, plan.Decision{Step: step}, noon); st.LastProgressTime != nil != want {
+		if st := buildStatus(s, model.Cluster{}, model.Decision{Step: step}, noon); st.LastProgressTime != nil != want {
 			t.Errorf("%T: progress at %s", step, st.LastProgressTime)
 		}
 	}
@@ -178,11 +179,11 @@ func TestStatusKeepsTheIdentityAndVersionOfTheClusterWhileNothingIsObserved(t *t
 	s := &observe.State{Cluster: &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{
 		ClusterID: "c1", ClusterToken: "t", InitialMembers: []string{"a"}, LastOrdinal: 7, ClusterVersion: "3.6",
 	}}}
-	st := buildStatus(s, plan.Cluster{}, plan.Next(plan.Cluster{}), noon)
+	st := buildStatus(s, model.Cluster{}, plan.Next(model.Cluster{}), noon)
 	if st.ClusterID != "c1" || st.ClusterToken != "t" || len(st.InitialMembers) != 1 || st.LastOrdinal != 7 || st.ClusterVersion != "3.6" {
 		t.Errorf("lost a recorded fact: %+v", st)
 	}
-	st = buildStatus(s, plan.Cluster{Versions: plan.Versions{Cluster: "3.7.0"}}, plan.Next(plan.Cluster{}), noon)
+	st = buildStatus(s, model.Cluster{Versions: model.Versions{Cluster: "3.7.0"}}, plan.Next(model.Cluster{}), noon)
 	if st.ClusterVersion != "3.7" {
 		t.Errorf("the members agreed on 3.7, but status has %q", st.ClusterVersion)
 	}
@@ -206,11 +207,11 @@ func TestAFailedRolloutIsClearedWhenAllMembersRunWithItsSettings(t *testing.T) {
 func TestAMemberThatDeniesAccessDoesNotCountAsUnhealthy(t *testing.T) {
 	hour := metav1.NewTime(noon.Add(-time.Hour))
 	silent := voter("a")
-	silent.Health = plan.Silent
+	silent.Health = model.Silent
 	if got := unhealthySince(silent, &hour, noon); got == nil || !got.Equal(&hour) {
 		t.Errorf("the voter has been unhealthy since %v", got)
 	}
-	silent.Access = plan.AuthRejected
+	silent.Access = model.AuthRejected
 	if got := unhealthySince(silent, &hour, noon); got != nil {
 		t.Errorf("a member that denies access has been unhealthy since %v", got)
 	}
@@ -238,12 +239,12 @@ func TestTimesInTheFutureAreSetToNow(t *testing.T) {
 func TestMissedSinceIsKeptOnlyWhileAMemberAnswersNeitherOperatorNorLeader(t *testing.T) {
 	hour := metav1.NewTime(noon.Add(-time.Hour))
 	silent := voter("a")
-	silent.Health = plan.Silent
+	silent.Health = model.Silent
 	answering := silent
-	answering.Health = plan.Responds
+	answering.Health = model.Responds
 	for name, tc := range map[string]struct {
 		m    observe.Member
-		p    plan.Member
+		p    model.Member
 		want *metav1.Time
 	}{
 		"silent, the leader cannot be queried": {observe.Member{}, silent, &hour},
@@ -258,10 +259,10 @@ func TestMissedSinceIsKeptOnlyWhileAMemberAnswersNeitherOperatorNorLeader(t *tes
 }
 
 func TestDeniedAccessIsNotReportedAsALostQuorum(t *testing.T) {
-	observed := with(healthyCluster(3), func(c *plan.Cluster) {
+	observed := with(healthyCluster(3), func(c *model.Cluster) {
 		c.HasMemberList = false
 		for i := range c.Members {
-			c.Members[i].Health, c.Members[i].Access = plan.Silent, plan.AuthRejected
+			c.Members[i].Health, c.Members[i].Access = model.Silent, model.AuthRejected
 		}
 	})
 	got := meta.FindStatusCondition(statusOf(observed).Conditions, v1alpha2.ConditionAvailable)
@@ -295,7 +296,7 @@ func quantity(bytes int64) *apiresource.Quantity {
 func TestReadyMembersStaysBelowReplicasUntilTheClientServiceExists(t *testing.T) {
 	c := healthyCluster(3)
 	for exists, want := range map[bool]int32{true: 3, false: 2} {
-		c.Objects = []plan.Object{{Kind: plan.ClientService, Exists: exists}}
+		c.Objects = []model.Object{{Kind: model.ClientService, Exists: exists}}
 		if got := statusOf(c).ReadyMembers; got != want {
 			t.Errorf("the client Service exists: %t; %d members are ready, want %d", exists, got, want)
 		}

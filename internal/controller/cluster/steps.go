@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -18,253 +18,253 @@ import (
 // The switch has no default, so that lint reports a missing step.
 //
 //nolint:cyclop,funlen,gocyclo // one case for each step, without decisions
-func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed plan.Cluster, step plan.Step) error {
+func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed model.Cluster, step model.Step) error {
 	rollout := s.Rollout(observed.RolloutChoice)
 	switch step := step.(type) {
-	case plan.Nothing:
+	case model.Nothing:
 		return nil
 
 	// Objects of the cluster.
-	case plan.Apply:
+	case model.Apply:
 		return r.applyObject(ctx, s, observed, step.Object)
-	case plan.CreateInitialMember:
+	case model.CreateInitialMember:
 		return r.createInitialMember(ctx, s, observed, step.Name)
-	case plan.CreateMember:
+	case model.CreateMember:
 		return r.createMember(ctx, s, observed, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: observe.AvoidedPlaces(observed)})
-	case plan.CreateSpare:
+	case model.CreateSpare:
 		avoid := observe.PlacesAvoidedBySpare(observe.BuildCluster(s, r.Now()))
 		return r.createMember(ctx, s, observed, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: avoid, Spare: true})
-	case plan.DeleteMember:
+	case model.DeleteMember:
 		return r.deleteMember(ctx, s.Find(step.Name).Object)
-	case plan.DeleteCopy:
-		return r.deleteCopy(ctx, s.FindCopy(plan.Copy(step)))
-	case plan.StopPreviousMember:
+	case model.DeleteCopy:
+		return r.deleteCopy(ctx, s.FindCopy(model.Copy(step)))
+	case model.StopPreviousMember:
 		return r.deleteMember(ctx, s.FindPreviousMember(step.Name))
-	case plan.StartStartupCheck:
+	case model.StartStartupCheck:
 		return r.createStartupCheck(ctx, s, observed)
-	case plan.EndStartupCheck:
+	case model.EndStartupCheck:
 		return r.deleteStartupCheck(ctx, s, step.Forced)
-	case plan.TakeSnapshotNow:
+	case model.TakeSnapshotNow:
 		return r.takeSnapshot(ctx, s)
 
 	// The status of the EtcdCluster.
-	case plan.NameInitialMembers:
+	case model.NameInitialMembers:
 		return r.nameInitialMembers(ctx, s, step.Count)
-	case plan.RecordCluster:
+	case model.RecordCluster:
 		return r.recordCluster(ctx, s, step)
-	case plan.RecordStandbyMember:
+	case model.RecordStandbyMember:
 		return r.recordStandbyMember(ctx, s, s.Find(step.Name).Object)
-	case plan.RecordPromotion:
+	case model.RecordPromotion:
 		return r.recordPromotion(ctx, s, step)
-	case plan.BeginJoin:
+	case model.BeginJoin:
 		return r.beginJoin(ctx, s)
-	case plan.FinishJoin:
+	case model.FinishJoin:
 		return r.finishJoin(ctx, s)
-	case plan.RecordReplacement:
+	case model.RecordReplacement:
 		return r.recordReplacement(ctx, s, step)
-	case plan.GiveUpMove:
+	case model.GiveUpMove:
 		return r.giveUpMove(ctx, s, step)
-	case plan.RecordTemplate:
+	case model.RecordTemplate:
 		return r.recordTemplate(ctx, s)
-	case plan.RecordFailure:
+	case model.RecordFailure:
 		return r.recordFailure(ctx, s, step)
-	case plan.ForgetFailure:
+	case model.ForgetFailure:
 		return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Failed = nil })
-	case plan.CheckRefusal:
+	case model.CheckRefusal:
 		return r.checkRefusal(ctx, s, observed)
-	case plan.TakeRecommendation:
+	case model.TakeRecommendation:
 		return r.takeRecommendation(ctx, s, step)
-	case plan.WithdrawRecommendation:
+	case model.WithdrawRecommendation:
 		return r.withdrawRecommendation(ctx, s, step.Why)
-	case plan.RecordStartupCheck:
+	case model.RecordStartupCheck:
 		return r.recordStartupCheck(ctx, s, observed, step)
-	case plan.RecordDowngrade:
+	case model.RecordDowngrade:
 		return r.recordDowngrade(ctx, s, step.Downgrade)
 
 	// Recoveries.
-	case plan.BeginRecovery:
+	case model.BeginRecovery:
 		if observed.Restore.FromVolumes && !observed.Recovery.Requested {
 			return r.beginInitialRestore(ctx, s)
 		}
 		return r.beginRecovery(ctx, s, step.Phase)
-	case plan.RecordRecovery:
+	case model.RecordRecovery:
 		return r.abortOrRestartRecovery(ctx, s, step)
-	case plan.ReadData:
+	case model.ReadData:
 		return r.createInspectionPod(ctx, s, observed, step.Source)
-	case plan.SendData:
+	case model.SendData:
 		return r.createSenderPod(ctx, s, step.Source)
-	case plan.DeleteLeftover:
-		return r.deleteLeftover(ctx, s.Recovery().FindLeftover(plan.Leftover(step)))
-	case plan.NameSuccessor:
+	case model.DeleteLeftover:
+		return r.deleteLeftover(ctx, s.Recovery().FindLeftover(model.Leftover(step)))
+	case model.NameSuccessor:
 		return r.nameSuccessor(ctx, s, observed, step)
-	case plan.SwitchSettings:
+	case model.SwitchSettings:
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
 			recovery.ProvenSettings = step.ToProven
 			recovery.Successor = nil
 		})
-	case plan.CreateSuccessorVolume:
+	case model.CreateSuccessorVolume:
 		return r.createSuccessorVolume(ctx, s, observed)
-	case plan.CreateSuccessorPod:
+	case model.CreateSuccessorPod:
 		return r.createSuccessorPod(ctx, s, step.Source)
-	case plan.RecordSuccessor:
+	case model.RecordSuccessor:
 		return r.recordSuccessor(ctx, s)
-	case plan.ConnectSuccessor:
+	case model.ConnectSuccessor:
 		return r.connectSuccessor(ctx, s, step.Source)
-	case plan.SavePresentData:
+	case model.SavePresentData:
 		return r.createOnce(ctx, s.Recovery().SafetySnapshot())
-	case plan.BeginStop:
+	case model.BeginStop:
 		return r.beginStop(ctx, s)
-	case plan.ChooseData:
+	case model.ChooseData:
 		return r.commitToSource(ctx, s, step.Source)
-	case plan.RetireMember:
+	case model.RetireMember:
 		return r.retireMember(ctx, s, step.Name)
-	case plan.FormAgain:
+	case model.FormAgain:
 		return r.rebootstrap(ctx, s)
-	case plan.RecordReuse:
+	case model.RecordReuse:
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
-	case plan.CreateHeir: // a new member that reuses a set-aside PVC
+	case model.CreateHeir: // a new member that reuses a set-aside PVC
 		avoid := observe.AvoidedPlaces(observed)
 		intent := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: avoid, ReusableVolume: s.FindPVC(step.Volume)}
 		return r.createMember(ctx, s, observed, intent)
-	case plan.SweepData:
+	case model.SweepData:
 		return r.createVolumeHelper(ctx, s, resource.CleanupPod(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
-	case plan.ForgetData:
+	case model.ForgetData:
 		return r.forgetData(ctx, s, step)
 
-	case plan.RecordTakeOver:
+	case model.RecordTakeOver:
 		return r.recordLegacyAdoption(ctx, s, v1alpha2.TakeOverPhase(step.Phase))
 
 	// EtcdMembers.
-	case plan.ConvertMember:
+	case model.ConvertMember:
 		return r.convertMember(ctx, s, s.Find(step.Name))
-	case plan.ReleaseMember:
+	case model.ReleaseMember:
 		return r.patchMember(ctx, s.Find(step.Name).Object, resource.RemoveLegacyFinalizer)
-	case plan.RecordMember:
+	case model.RecordMember:
 		return r.recordMember(ctx, s.Find(step.Member.Name), step)
-	case plan.GrantEmptyStart:
+	case model.GrantEmptyStart:
 		return r.grantEmptyStart(ctx, s, s.Find(step.Member.Name))
-	case plan.AdmitMember:
+	case model.AdmitMember:
 		return r.admitMember(ctx, s, step.Member)
-	case plan.EnlistSpare:
+	case model.EnlistSpare:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Spare = false })
-	case plan.MarkLeaving:
+	case model.MarkLeaving:
 		removal := &v1alpha2.MemberRemoval{Reason: step.Reason, KeepVolume: step.Keep}
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Removal = removal })
-	case plan.ConfirmRemoval:
+	case model.ConfirmRemoval:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Removal.Confirmed = true })
-	case plan.PauseMember:
+	case model.PauseMember:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Dormant = true })
-	case plan.ResumeMember:
+	case model.ResumeMember:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Dormant = false })
-	case plan.WithholdClients:
+	case model.WithholdClients:
 		without := &v1alpha2.WithoutClients{Reason: step.Reason, Since: metav1.NewTime(r.Now())}
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.WithoutClients = without })
-	case plan.ReturnClients:
+	case model.ReturnClients:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.WithoutClients = nil })
-	case plan.FreeClients:
+	case model.FreeClients:
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.RestartForClients(m, step.Times, r.Now()) })
-	case plan.KeepPod:
+	case model.KeepPod:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.ClientsFreed.Withdrawn = true })
-	case plan.ExpandVolumeOf:
+	case model.ExpandVolumeOf:
 		size := rollout.Target().Spec.Storage.Size
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Storage.Size = size })
-	case plan.GrowVolumeOf:
+	case model.GrowVolumeOf:
 		growth := resource.Growth(step.Requested, step.Reached)
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.VolumeGrowth = growth })
-	case plan.UpdateMember:
+	case model.UpdateMember:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
 			resource.UpdateForRestart(resource.TargetFor(rollout.Target(), o), o, observe.NextPeerURL(s.Cluster, m), step.ByHand)
 		})
-	case plan.RenewStandby:
+	case model.RenewStandby:
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { resource.RenewStandby(rollout.Target(), o) })
-	case plan.BeginResize:
+	case model.BeginResize:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
 			resource.BeginResize(resource.TargetFor(rollout.Target(), o), o, m.Pod)
 		})
-	case plan.AddMemory:
+	case model.AddMemory:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.AddMemory(s.Cluster, o, m.Pod) })
-	case plan.UnmarkMemory:
+	case model.UnmarkMemory:
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { delete(o.Annotations, v1alpha2.AnnotationKeepMemory) })
-	case plan.ResizePod:
+	case model.ResizePod:
 		return r.resizePod(ctx, s.Find(step.Name))
-	case plan.FinishResize:
+	case model.FinishResize:
 		return r.finishResize(ctx, s.Find(step.Name))
-	case plan.UpdateLiveFields:
+	case model.UpdateLiveFields:
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.UpdateLive(s.Cluster, m) })
 
 	// Restarts of containers.
-	case plan.BeginRestart:
+	case model.BeginRestart:
 		return r.beginRestart(ctx, s, s.Find(step.Name))
-	case plan.RequestRestart:
+	case model.RequestRestart:
 		return r.annotatePod(ctx, s.Find(step.Name).Pod, func(pod *corev1.Pod) { resource.RequestContainerRestart(pod, s.RestartDeadline()) })
-	case plan.WithdrawRestart:
+	case model.WithdrawRestart:
 		return r.annotatePod(ctx, s.Find(step.Name).Pod, resource.CancelContainerRestart)
-	case plan.EndRestart:
+	case model.EndRestart:
 		return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.ContainerRestart = nil })
 
 	// Volumes.
-	case plan.ShareVolume:
+	case model.ShareVolume:
 		return r.shareVolume(ctx, s, s.Find(step.Name).PVC)
-	case plan.AdoptVolume:
+	case model.AdoptVolume:
 		return r.adoptVolume(ctx, s, observed, step.Name)
-	case plan.RestoreRecord:
+	case model.RestoreRecord:
 		return r.restoreRecord(ctx, s.Find(step.Name))
-	case plan.SetAside:
+	case model.SetAside:
 		return r.setAside(ctx, s, s.Recovery().FindPVC(step.Volume))
-	case plan.InheritVolume:
+	case model.InheritVolume:
 		return r.inheritVolume(ctx, s, s.FindRetainedVolume(step.Volume))
-	case plan.SetVolumeRetention:
+	case model.SetVolumeRetention:
 		return r.setRetention(ctx, s, step)
-	case plan.DropVolume:
+	case model.DropVolume:
 		return r.deleteVolume(ctx, s.FindPVC(step.Volume))
 
 	// etcd.
-	case plan.AddLearner:
+	case model.AddLearner:
 		return addLearner(ctx, s, s.Find(step.Name).Object)
-	case plan.Nudge:
+	case model.Nudge:
 		return nudgeLearner(ctx, s, step.Member)
-	case plan.Promote:
+	case model.Promote:
 		return r.recordAndPromote(ctx, s, step.Member)
-	case plan.UpdatePeerURL:
+	case model.UpdatePeerURL:
 		return updatePeerURL(ctx, s, step.Member, step.URL)
-	case plan.MoveLeader:
+	case model.MoveLeader:
 		return moveLeader(ctx, s, step.From, step.To)
-	case plan.LeadForHash:
+	case model.LeadForHash:
 		return moveLeader(ctx, s, step.From, step.To)
-	case plan.RelieveLeader:
+	case model.RelieveLeader:
 		return r.relieveLeader(ctx, s, step)
-	case plan.Remove:
+	case model.Remove:
 		return removeMember(ctx, s, step.Member.ID, step.Member.Name)
-	case plan.RemoveUnknownMember:
+	case model.RemoveUnknownMember:
 		return removeMember(ctx, s, step.ID, "member "+observe.FormatID(step.ID))
-	case plan.DisarmAlarm:
+	case model.DisarmAlarm:
 		return disarmAlarm(ctx, s, step.Alarm)
-	case plan.Defragment:
+	case model.Defragment:
 		return defragment(ctx, s, step.Member)
-	case plan.DefragmentOnRequest:
+	case model.DefragmentOnRequest:
 		return r.defragmentOnRequest(ctx, s, step.Member)
-	case plan.RecordDefragmentation:
+	case model.RecordDefragmentation:
 		return r.recordDefragmentation(ctx, s.Find(step.Member.Name), step.Reason)
-	case plan.CompactEarly:
+	case model.CompactEarly:
 		return r.compactHistory(ctx, s, step.Revision)
-	case plan.ScheduleCompaction:
+	case model.ScheduleCompaction:
 		return r.planCompaction(ctx, s)
-	case plan.Compact:
+	case model.Compact:
 		return r.compactHistory(ctx, s, step.Revision)
-	case plan.CompactTwice:
+	case model.CompactTwice:
 		return compactTwice(ctx, s, step.Revision)
-	case plan.EnableDowngrade:
+	case model.EnableDowngrade:
 		return enableDowngrade(ctx, s, step.Target)
-	case plan.CancelDowngrade:
+	case model.CancelDowngrade:
 		return cancelDowngrade(ctx, s)
 	}
 	return nil
 }
 
-func (r *Reconciler) applyObject(ctx context.Context, s *observe.State, observed plan.Cluster, kind plan.ObjectKind) error {
+func (r *Reconciler) applyObject(ctx context.Context, s *observe.State, observed model.Cluster, kind model.ObjectKind) error {
 	want := s.Desired(kind, observed)
 	have := s.Objects[kind]
 	if have == nil {

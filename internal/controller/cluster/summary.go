@@ -10,12 +10,12 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // memberSummaries returns a summary of each member. Figures that fluctuate keep their previous value until they
 // differ noticeably, so that an idle cluster causes no writes.
-func memberSummaries(s *observe.State, observed plan.Cluster, old []v1alpha2.MemberSummary, now time.Time) []v1alpha2.MemberSummary {
+func memberSummaries(s *observe.State, observed model.Cluster, old []v1alpha2.MemberSummary, now time.Time) []v1alpha2.MemberSummary {
 	out := make([]v1alpha2.MemberSummary, len(s.Members))
 	for i, m := range s.Members {
 		before := v1alpha2.MemberSummary{}
@@ -28,7 +28,7 @@ func memberSummaries(s *observe.State, observed plan.Cluster, old []v1alpha2.Mem
 }
 
 func memberSummary(
-	s *observe.State, m *observe.Member, p plan.Member, before v1alpha2.MemberSummary, now time.Time,
+	s *observe.State, m *observe.Member, p model.Member, before v1alpha2.MemberSummary, now time.Time,
 ) v1alpha2.MemberSummary {
 	out := v1alpha2.MemberSummary{
 		Name: p.Name, Role: memberRoles[p.Role], Healthy: p.Healthy(), Message: p.Problem, MemberID: m.Object.Status.MemberID,
@@ -71,8 +71,8 @@ func volumeCapacity(m *observe.Member) *resource.Quantity {
 	return &size
 }
 
-var memberRoles = map[plan.Role]v1alpha2.MemberRole{
-	plan.Voter: v1alpha2.MemberRoleVoter, plan.Learner: v1alpha2.MemberRoleLearner, plan.Unlisted: v1alpha2.MemberRoleUnlisted,
+var memberRoles = map[model.Role]v1alpha2.MemberRole{
+	model.Voter: v1alpha2.MemberRoleVoter, model.Learner: v1alpha2.MemberRoleLearner, model.Unlisted: v1alpha2.MemberRoleUnlisted,
 }
 
 // keepSimilarValues keeps the previous sizes unless they changed by a tenth or more. Changes below 1 MiB never count,
@@ -98,9 +98,9 @@ func keepSimilarSize(now, before *resource.Quantity) *resource.Quantity {
 }
 
 // unhealthySince returns since when a voter has been unhealthy, or nil.
-func unhealthySince(p plan.Member, before *metav1.Time, now time.Time) *metav1.Time {
+func unhealthySince(p model.Member, before *metav1.Time, now time.Time) *metav1.Time {
 	switch {
-	case !plan.CountsAsUnhealthy(p):
+	case !model.CountsAsUnhealthy(p):
 		return nil
 	case before != nil:
 		return before
@@ -110,9 +110,9 @@ func unhealthySince(p plan.Member, before *metav1.Time, now time.Time) *metav1.T
 
 // unheardSince returns since when neither the operator nor the leader has reached a voter, or nil. If the leader could not be queried, the
 // previous value stays.
-func unheardSince(m *observe.Member, p plan.Member, before *metav1.Time, now time.Time) *metav1.Time {
+func unheardSince(m *observe.Member, p model.Member, before *metav1.Time, now time.Time) *metav1.Time {
 	switch {
-	case !plan.CountsAsUnhealthy(p) || p.Responded() || m.HeardByLeader:
+	case !model.CountsAsUnhealthy(p) || p.Responded() || m.HeardByLeader:
 		return nil
 	case before != nil || !m.UnheardByLeader:
 		return before

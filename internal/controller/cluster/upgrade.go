@@ -8,7 +8,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 )
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdsnapshots,verbs=create
@@ -27,9 +28,9 @@ func (r *Reconciler) takeSnapshot(ctx context.Context, s *observe.State) error {
 }
 
 // setUpgradeChecks sets status.rollout.checks.
-func setUpgradeChecks(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster) {
+func setUpgradeChecks(st *v1alpha2.EtcdClusterStatus, observed model.Cluster) {
 	var checks []v1alpha2.RolloutCheck
-	for _, c := range plan.UpgradeChecks(observed) {
+	for _, c := range upgrade.Checks(observed) {
 		checks = append(checks, v1alpha2.RolloutCheck{Name: c.Name, OK: c.OK, Message: c.Message})
 	}
 	if st.Rollout == nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -23,7 +23,7 @@ func findPVC(pvcs []*corev1.PersistentVolumeClaim, matches func(*corev1.Persiste
 
 // adoptVolume creates a deleted EtcdMember again for its existing volume, under its old name. etcd's --initial-cluster only needs an entry
 // for the member itself, because etcd ignores the others if the member has data.
-func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
+func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, observed model.Cluster, name string) error {
 	pvc := findPVC(s.Orphans, func(c *corev1.PersistentVolumeClaim) bool { return resource.IsPVCOf(name, c) })
 	peer := resource.Peer{Name: name, URL: resource.PeerURL(name, s.Cluster.Name, s.Cluster.Namespace, false)}
 	return r.createMember(ctx, s, observed, resource.MemberIntent{
@@ -61,7 +61,7 @@ func (r *Reconciler) inheritVolume(ctx context.Context, s *observe.State, pvc *c
 }
 
 // setRetention sets or removes the ownerReference of a PVC, so that it is deleted with the cluster or retained.
-func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step plan.SetVolumeRetention) error {
+func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step model.SetVolumeRetention) error {
 	pvc := s.FindPVC(step.Volume)
 	changed := pvc.DeepCopy()
 	for _, m := range s.Members {

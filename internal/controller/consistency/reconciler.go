@@ -18,9 +18,11 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/hang"
@@ -109,7 +111,7 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 		return reconcile.Result{}, fmt.Errorf("read the state of the cluster: %w", err)
 	}
 	defer state.Close()
-	if !plan.MayInterrupt(observed, plan.Member{}, plan.Comparison).Allowed() {
+	if !safety.MayInterrupt(observed, model.Member{}, model.Comparison).Allowed() {
 		return r.postpone(ctx, state.Cluster, consistency.CompareRetry)
 	}
 	r.Observer.ReadRaftSnapshots(ctx, state)
@@ -196,7 +198,7 @@ func isAwaited(c *v1alpha2.EtcdCluster) bool {
 			return check.Name == name && !check.OK
 		})
 	}
-	return fails(plan.DataAgree) && !fails(plan.MembersHealthy)
+	return fails(upgrade.DataAgree) && !fails(upgrade.MembersHealthy)
 }
 
 // hasDivergedLeft reports whether a member whose data differed is no longer a voter. The recorded verdict is then outdated, and only a new
@@ -240,7 +242,7 @@ func isRequested(c *v1alpha2.EtcdCluster) bool {
 
 // isPaged reports whether the database is too large for one HashKV call, and needs a paginated scan.
 func isPaged(c *v1alpha2.EtcdCluster) bool {
-	return !plan.MayHashAtOnce(observe.BytesInUse(c)).Allowed()
+	return !safety.MayHashAtOnce(observe.BytesInUse(c)).Allowed()
 }
 
 // comparisonPeriod returns the time between regular comparisons, or 0 if there are none.

@@ -12,9 +12,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 )
 
 // A member counts as diverged only if a majority of the voters agrees on other data. A difference without such a majority is Unclear.
@@ -271,7 +271,7 @@ func TestAComparisonIsMadeWhenAMinorUpgradeWaitsForIt(t *testing.T) {
 	w.clock.Step(consistency.CompareRetry)
 	for _, waits := range []bool{false, true} {
 		w.changeCluster(func(c *v1alpha2.EtcdCluster) {
-			c.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{{Name: plan.DataAgree, OK: !waits}}}
+			c.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{{Name: upgrade.DataAgree, OK: !waits}}}
 		})
 		w.hashCalls = nil
 		if w.reconcileOnce(); (len(w.hashCalls) > 0) != waits {
@@ -297,7 +297,7 @@ func TestAComparisonIsMadeWhenTheDeletionOfAnEmptyVolumeWaitsForIt(t *testing.T)
 
 func TestUpgradeAwaitsAComparisonOnlyInItsTurn(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{}
-	c.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{{Name: plan.DataAgree}}}
+	c.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{{Name: upgrade.DataAgree}}}
 	for reason, want := range map[string]bool{"PreflightFailed": true, "AwaitingTurn": false} {
 		if c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: reason}}; isAwaited(c) != want {
 			t.Errorf("%s: a comparison is awaited: want %t", reason, want)

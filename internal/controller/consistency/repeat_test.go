@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 )
 
 // TestNoComparisonIsMadeForAnUpgradeThatWaitsForAMember: an upgrade needs a comparison of all voters, which is impossible while one is
@@ -24,7 +24,7 @@ func TestNoComparisonIsMadeForAnUpgradeThatWaitsForAMember(t *testing.T) {
 	for _, healthy := range []bool{false, true} {
 		w.changeCluster(func(c *v1alpha2.EtcdCluster) {
 			c.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{
-				{Name: plan.MembersHealthy, OK: healthy}, {Name: plan.DataAgree},
+				{Name: upgrade.MembersHealthy, OK: healthy}, {Name: upgrade.DataAgree},
 			}}
 		})
 		w.hashCalls = nil
@@ -71,7 +71,7 @@ func TestASlowComparisonIsFollowedByAPause(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.Period = 0 // no regular comparisons
 	w.changeCluster(func(c *v1alpha2.EtcdCluster) {
-		c.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{{Name: plan.DataAgree}}}
+		c.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{{Name: upgrade.DataAgree}}}
 	})
 	w.fault = func(c etcdfake.Call) (f etcdfake.Fault) {
 		if c.Method == "HashKV" {

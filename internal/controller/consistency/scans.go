@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 const (
@@ -91,7 +91,7 @@ func (s *scans) end(key types.NamespacedName) {
 
 // compare compares a small database, or the next pages of a large one. begun is zero until there is a result.
 func (r *Reconciler) compare(
-	ctx context.Context, state *observe.State, observed plan.Cluster, known consistency.Comparisons,
+	ctx context.Context, state *observe.State, observed model.Cluster, known consistency.Comparisons,
 ) (outcome consistency.Result, begun time.Time) {
 	key, now := client.ObjectKeyFromObject(state.Cluster), r.Now()
 	if !state.NeedsPages() {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/defrag"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
@@ -23,7 +23,7 @@ import (
 type Reconciler struct {
 	Client client.Client
 	// ObserveCluster reads a cluster from the API server, and queries its members.
-	ObserveCluster func(context.Context, types.NamespacedName) (plan.Cluster, error)
+	ObserveCluster func(context.Context, types.NamespacedName) (model.Cluster, error)
 	Recorder       events.EventRecorder
 	Now            func() time.Time
 }

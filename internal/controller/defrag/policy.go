@@ -20,8 +20,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/defrag"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/timetable"
@@ -32,7 +32,7 @@ const policyKind = "EtcdDefragPolicy"
 // PolicyReconciler creates the EtcdDefrags of EtcdDefragPolicies.
 type PolicyReconciler struct {
 	Client         client.Client
-	ObserveCluster func(context.Context, types.NamespacedName) (plan.Cluster, error)
+	ObserveCluster func(context.Context, types.NamespacedName) (model.Cluster, error)
 	Recorder       events.EventRecorder
 	Now            func() time.Time
 }

@@ -18,7 +18,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // two is 2:00 at night, the time of the schedules in these tests.
@@ -29,7 +29,7 @@ type world struct {
 	t       *testing.T
 	store   client.Client
 	now     time.Time
-	cluster plan.Cluster
+	cluster model.Cluster
 	missing bool // the cluster does not exist
 	events  *events.FakeRecorder
 }
@@ -41,8 +41,8 @@ func newWorld(t *testing.T, policy v1alpha2.EtcdDefragPolicySpec) *world {
 		Namespace: "ns", Name: "tidy", UID: "u", CreationTimestamp: metav1.NewTime(two.Add(-time.Hour)),
 		Spec: policy,
 	}
-	w := &world{t: t, now: two, cluster: plan.Cluster{Want: 1, ClusterID: 1, HasMemberList: true,
-		Members: []plan.Member{{Name: "a", Health: plan.Serves}}}}
+	w := &world{t: t, now: two, cluster: model.Cluster{Want: 1, ClusterID: 1, HasMemberList: true,
+		Members: []model.Member{{Name: "a", Health: model.Serves}}}}
 	w.fragment()
 	w.events = events.NewFakeRecorder(10)
 	w.store = kubetest.NewClientBuilder().WithStatusSubresource(&v1alpha2.EtcdDefrag{}, &v1alpha2.EtcdDefragPolicy{}).
@@ -55,9 +55,9 @@ func (w *world) fragment() {
 	w.cluster.Members[0].DBSize, w.cluster.Members[0].DBInUse = 1000<<20, 100<<20
 }
 
-func (w *world) observe(context.Context, types.NamespacedName) (plan.Cluster, error) {
+func (w *world) observe(context.Context, types.NamespacedName) (model.Cluster, error) {
 	if w.missing {
-		return plan.Cluster{}, apierrors.NewNotFound(schema.GroupResource{}, "demo")
+		return model.Cluster{}, apierrors.NewNotFound(schema.GroupResource{}, "demo")
 	}
 	return w.cluster, nil
 }

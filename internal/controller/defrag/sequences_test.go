@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // A volume without room for the copy fails every EtcdDefrag.
@@ -77,7 +77,7 @@ func TestPolicyDoesNotDeleteAgainAndAgain(t *testing.T) {
 // not answer while it is defragmented.
 func TestDefragOfAPolicyDoesNotBeginAfterItsWindow(t *testing.T) {
 	w := newWorld(t, v1alpha2.EtcdDefragPolicySpec{Schedule: "0 2 * * *"})
-	w.cluster.Members = append(w.cluster.Members, plan.Member{Name: "b"})
+	w.cluster.Members = append(w.cluster.Members, model.Member{Name: "b"})
 	r := &Reconciler{Client: w.store, ObserveCluster: w.observe, Recorder: events.NewFakeRecorder(10), Now: func() time.Time { return w.now }}
 	step := func() v1alpha2.EtcdDefragPhase {
 		w.reconcile()
@@ -88,7 +88,7 @@ func TestDefragOfAPolicyDoesNotBeginAfterItsWindow(t *testing.T) {
 		return w.defrags()[0].Status.Phase
 	}
 	step()
-	w.now, w.cluster.Members[1].Health = two.Add(10*time.Hour), plan.Serves
+	w.now, w.cluster.Members[1].Health = two.Add(10*time.Hour), model.Serves
 	if phase := step(); phase == v1alpha2.EtcdDefragPhaseRunning {
 		t.Error("members are defragmented at noon")
 	}

@@ -14,8 +14,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/defrag"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 )
 
 // defragState is what one reconcile has read about an EtcdDefrag.
@@ -65,7 +66,7 @@ func (r *Reconciler) readUnfinished(ctx context.Context, cluster client.ObjectKe
 }
 
 // readCluster returns nil if the cluster does not exist.
-func (r *Reconciler) readCluster(ctx context.Context, key client.ObjectKey) (*plan.Cluster, error) {
+func (r *Reconciler) readCluster(ctx context.Context, key client.ObjectKey) (*model.Cluster, error) {
 	cluster, err := r.ObserveCluster(ctx, key)
 	if err != nil {
 		return nil, client.IgnoreNotFound(fmt.Errorf("observe EtcdCluster %s: %w", key.Name, err))
@@ -119,8 +120,8 @@ const (
 	defaultMinReclaim = 32 << 20
 )
 
-func ruleOf(rule *v1alpha2.DefragRule) plan.DefragRule {
-	r := plan.DefragRule{FreeSpace: defaultFreeSpace, MinReclaim: defaultMinReclaim}
+func ruleOf(rule *v1alpha2.DefragRule) space.DefragRule {
+	r := space.DefragRule{FreeSpace: defaultFreeSpace, MinReclaim: defaultMinReclaim}
 	if rule == nil {
 		return r
 	}

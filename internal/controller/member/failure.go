@@ -9,8 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -47,7 +48,7 @@ func (s *memberState) findFailure(next provision.Decision) *finding {
 // requiresReplacement reports whether the failure alone proves that the member has to be replaced, whatever happens
 // to its node.
 func requiresReplacement(f *finding) bool {
-	return f != nil && plan.Judge(plan.Finding{Reason: f.Reason, Conclusive: f.Proven}).Lost
+	return f != nil && safety.Judge(model.Finding{Reason: f.Reason, Conclusive: f.Proven}).Lost
 }
 
 // finding is a failure as this reconcile observes it, before it is merged with the recorded one. Its field Times counts the exits that the

@@ -17,7 +17,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
@@ -45,7 +45,7 @@ type Reconciler struct {
 	// Proxy holds the environment variables, such as HTTPS_PROXY, for the container that fetches a snapshot.
 	Proxy []corev1.EnvVar
 	// ObserveCluster queries all members of a cluster, bypassing the cache.
-	ObserveCluster func(context.Context, types.NamespacedName) (plan.Cluster, error)
+	ObserveCluster func(context.Context, types.NamespacedName) (model.Cluster, error)
 	// WatchNodes is true if the operator may watch Nodes. Otherwise it reads them one at a time, if it has the permission.
 	WatchNodes bool
 	// FetchProgress queries the container that fetches a snapshot, at the IP address of its Pod, for its progress.

@@ -15,8 +15,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -59,7 +60,7 @@ func (r *Reconciler) canStop(ctx context.Context, s *memberState) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	if refusal := plan.MayStillRestart(cluster, s.member.Name); !refusal.Allowed() {
+	if refusal := safety.MayStillRestart(cluster, s.member.Name); !refusal.Allowed() {
 		s.deletionObstacle = "not restarting the Pod: " + refusal.String()
 		return false, nil
 	}
@@ -105,10 +106,10 @@ func (r *Reconciler) deleteLostPod(ctx context.Context, s *memberState, next pro
 	return r.deleteObject(ctx, s.member, s.pod, next, client.GracePeriodSeconds(0))
 }
 
-func (r *Reconciler) observeCluster(ctx context.Context, s *memberState) (plan.Cluster, error) {
+func (r *Reconciler) observeCluster(ctx context.Context, s *memberState) (model.Cluster, error) {
 	cluster, err := r.ObserveCluster(ctx, types.NamespacedName{Namespace: s.member.Namespace, Name: s.member.Spec.ClusterName})
 	if err != nil {
-		return plan.Cluster{}, fmt.Errorf("observe the other members: %w", err)
+		return model.Cluster{}, fmt.Errorf("observe the other members: %w", err)
 	}
 	return cluster, nil
 }

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 func forbidden(why string) error {
@@ -42,7 +42,7 @@ func TestAPodIsRestartedOnlyIfTheOthersCanDoWithoutItAndTheNextOneIsAccepted(t *
 		name      string
 		dryRunErr error
 		evictErr  error
-		observed  *plan.Cluster
+		observed  *model.Cluster
 		restarted bool
 		failure   string
 		message   string // part of the message of the condition Ready
@@ -53,9 +53,9 @@ func TestAPodIsRestartedOnlyIfTheOthersCanDoWithoutItAndTheNextOneIsAccepted(t *
 		{name: "a policy forbids evictions", evictErr: apierrors.NewInvalid(schema.GroupKind{Kind: "Eviction"}, "a", nil), restarted: true},
 		{name: "a webhook rejects evictions without a reason", evictErr: apierrors.NewBadRequest("denied the request"), restarted: true},
 		{name: "the disruption budget is not computed in time", evictErr: context.DeadlineExceeded, restarted: true},
-		{name: "another member is down", message: "QuorumWithoutIt", observed: &plan.Cluster{ClusterID: 1, Members: []plan.Member{
-			{Name: "a", Role: plan.Voter, Health: plan.Serves, Ready: true},
-			{Name: "b", Role: plan.Voter, Health: plan.Serves, Ready: true}, {Name: "c", Role: plan.Voter},
+		{name: "another member is down", message: "QuorumWithoutIt", observed: &model.Cluster{ClusterID: 1, Members: []model.Member{
+			{Name: "a", Role: model.Voter, Health: model.Serves, Ready: true},
+			{Name: "b", Role: model.Voter, Health: model.Serves, Ready: true}, {Name: "c", Role: model.Voter},
 		}}},
 		{name: "a policy rejects the next Pod", dryRunErr: forbidden("no root"), failure: v1alpha2.FailurePodRefused, message: "no root"},
 		{name: "a quota rejects the next Pod", dryRunErr: forbidden("exceeded quota: q, requested: pods=2, used: pods=3, limited: pods=3"),
@@ -91,19 +91,19 @@ func TestAPodIsRestartedOnlyIfTheOthersCanDoWithoutItAndTheNextOneIsAccepted(t *
 // TestASimultaneousDrainPreventsTheRestart stops another member after the operator has checked the cluster. The
 // disruption budget reveals it.
 func TestASimultaneousDrainPreventsTheRestart(t *testing.T) {
-	for _, stop := range []func(*plan.Member){
-		func(m *plan.Member) { m.Presence = plan.PodStopping }, func(m *plan.Member) { m.Presence = plan.PodEvicted },
+	for _, stop := range []func(*model.Member){
+		func(m *model.Member) { m.Presence = model.PodStopping }, func(m *model.Member) { m.Presence = model.PodEvicted },
 	} {
 		testDrainAfterCheck(t, stop)
 	}
 }
 
-func testDrainAfterCheck(t *testing.T, stop func(*plan.Member)) {
+func testDrainAfterCheck(t *testing.T, stop func(*model.Member)) {
 	t.Helper()
 	w := newServingMember(t)
 	w.evictionErr = apierrors.NewTooManyRequests("no", 0)
 	checks := 0
-	w.r.ObserveCluster = func(ctx context.Context, key types.NamespacedName) (plan.Cluster, error) {
+	w.r.ObserveCluster = func(ctx context.Context, key types.NamespacedName) (model.Cluster, error) {
 		observed, err := w.observeCluster(ctx, key)
 		if checks++; checks > 1 {
 			stop(&observed.Members[1])
@@ -132,7 +132,7 @@ func TestARejectedPodIsAFailure(t *testing.T) {
 // TestAPodWhoseEtcdAnswersIsNotForceDeleted deletes only the Node object, while the machine keeps running.
 func TestAPodWhoseEtcdAnswersIsNotForceDeleted(t *testing.T) {
 	w := newScheduledMember(t, nil, nil)
-	w.observed = &plan.Cluster{ClusterID: 1, Members: []plan.Member{{Name: w.key.Name, Role: plan.Voter, Health: plan.Responds}}}
+	w.observed = &model.Cluster{ClusterID: 1, Members: []model.Member{{Name: w.key.Name, Role: model.Voter, Health: model.Responds}}}
 	w.removeObject(w.node("n1"))
 	w.settle()
 	w.now = w.now.Add(2 * nodeQuarantine)

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -241,7 +241,7 @@ func (s *memberState) needsConfirmingExit() bool {
 		return false
 	}
 	counted := s.mergeFailure(end, metav1.Time{})
-	return counted.Reason == f.Reason && counted.Times == f.Times && !f.Proven && plan.NeedsAnotherRun(f.Reason, int(f.Times))
+	return counted.Reason == f.Reason && counted.Times == f.Times && !f.Proven && safety.NeedsAnotherRun(f.Reason, int(f.Times))
 }
 
 // needsReason reports whether etcd keeps exiting in a Pod of version 0.5 of the operator, which does not report the cause. A new Pod

@@ -21,7 +21,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
@@ -35,7 +35,7 @@ type world struct {
 	events chan string
 	now    time.Time
 
-	observed *plan.Cluster // the result of observeCluster; nil for a cluster whose other members are healthy
+	observed *model.Cluster // the result of observeCluster; nil for a cluster whose other members are healthy
 
 	dryRunErr, createPodErr, evictionErr error // answers of the API server to dry runs, new Pods and evictions
 
@@ -83,15 +83,15 @@ func (w *world) restartOperator() {
 }
 
 // observeCluster returns a cluster of three members. Unless a test sets another one, the others are healthy.
-func (w *world) observeCluster(context.Context, types.NamespacedName) (plan.Cluster, error) {
+func (w *world) observeCluster(context.Context, types.NamespacedName) (model.Cluster, error) {
 	if w.observed != nil {
 		return *w.observed, nil
 	}
-	c := plan.Cluster{ClusterID: 1, HasMemberList: true}
+	c := model.Cluster{ClusterID: 1, HasMemberList: true}
 	for _, name := range []string{w.key.Name, "b", "c"} {
-		m := plan.Member{Name: name, Role: plan.Voter, Ready: true}
+		m := model.Member{Name: name, Role: model.Voter, Ready: true}
 		if name != w.key.Name {
-			m.Health = plan.Serves
+			m.Health = model.Serves
 		}
 		c.Members = append(c.Members, m)
 	}

@@ -26,7 +26,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
@@ -82,7 +82,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	state := r.queryDetector(ctx, pod)
 	state.Problem = cmp.Or(problem, state.Problem)
-	result, isKnown := plan.TwoPrimaries(formerPrimary(c, *at, state))
+	result, isKnown := bootstrap.TwoPrimaries(formerPrimary(c, *at, state))
 	found := &metav1.Condition{Type: v1alpha2.ConditionTwoPrimaries, Status: metav1.ConditionUnknown}
 	found.Reason = result.Reason
 	found.Message = result.Message
@@ -134,8 +134,8 @@ func (r *Reconciler) queryDetector(ctx context.Context, pod *corev1.Pod) task.Sp
 	return task.SplitBrainDetectorState{Problem: problem}
 }
 
-func formerPrimary(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, state task.SplitBrainDetectorState) plan.FormerPrimary {
-	p := plan.FormerPrimary{
+func formerPrimary(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, state task.SplitBrainDetectorState) bootstrap.FormerPrimary {
+	p := bootstrap.FormerPrimary{
 		Archive: task.URI(task.FolderOf(at)), Problem: observe.OneLine(state.Problem), Paused: ptr.Deref(c.Spec.Replicas, 1) == 0,
 	}
 	if end := state.End; end != nil {

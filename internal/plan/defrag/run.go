@@ -8,8 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
@@ -18,18 +19,18 @@ type Run struct {
 	Ref
 	Now        time.Time
 	Deadline   time.Time // no member begins after it; zero if there is none
-	Rule       plan.DefragRule
+	Rule       space.DefragRule
 	Unfinished []Ref       // all unfinished EtcdDefrags of the cluster
 	MemberRuns []MemberRun // as recorded; empty until the EtcdDefrag has started
 
 	ClusterName string
-	Cluster     *plan.Cluster // observed only if MayStart; nil if it does not exist
+	Cluster     *model.Cluster // observed only if MayStart; nil if it does not exist
 
 	// These are read once the EtcdDefrag has started.
 	Members       map[string]Progress // the members that are not leaving, by name
 	UnreadyReason string              // reason of the cluster's condition Ready, unless that is true
 	ReadyMessage  string              // message of that condition if it is true; it may mention a deferred restart
-	Activities    plan.Activities
+	Activities    model.Activities
 }
 
 // Ref identifies an EtcdDefrag. Those of one cluster run in the order of their creation.
@@ -91,8 +92,8 @@ const RunRequeue = 10 * time.Second
 const noMemberSelected = "nothing to defragment: spec.rule selects no member"
 
 // NothingToReclaim returns the condition of an EtcdDefrag or a policy whose rule selects no member of c.
-func NothingToReclaim(c plan.Cluster) progress.Condition {
-	return progress.Ready.Because(reasons.NothingToReclaim, noMemberSelected+"; "+c.LargestDatabase().DefragAdvice())
+func NothingToReclaim(c model.Cluster) progress.Condition {
+	return progress.Ready.Because(reasons.NothingToReclaim, noMemberSelected+"; "+space.LargestDatabase(c).DefragAdvice())
 }
 
 // HasStarted reports whether the members are selected.
@@ -133,7 +134,7 @@ func Next(r Run) Decision {
 
 // selectMembers lists the members, and decides by the sizes of their databases which of them are defragmented.
 func (r Run) selectMembers() Decision {
-	targets, condition := plan.SelectDefragTargets(*r.Cluster, r.Rule)
+	targets, condition := space.SelectDefragTargets(*r.Cluster, r.Rule)
 	if condition.Reason != "" {
 		return Decision{Condition: condition}
 	}
@@ -174,7 +175,7 @@ func (r Run) advance() Decision {
 	case d.Request == "" || r.Members[d.Request].Begun:
 	case r.UnreadyReason != "" && r.UnreadyReason != reasons.Defragmenting:
 		d.Message += "; the next member waits until the EtcdCluster is ready; its condition Ready has the reason " + r.UnreadyReason
-	case r.Activities.SnapshotRunning == plan.Yes:
+	case r.Activities.SnapshotRunning == model.Yes:
 		d.Message += "; the next member waits for EtcdSnapshot " + r.Activities.Snapshot + " to finish"
 	case r.ReadyMessage != "":
 		d.Message += "; the EtcdCluster reports: " + r.ReadyMessage

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 var testNow = time.Date(2026, 3, 1, 2, 0, 0, 0, time.UTC)
@@ -20,9 +20,9 @@ func describe(d Decision) string {
 	return text + " next=" + d.Request + ": " + d.Message
 }
 
-func fragmented(name string, id uint64, health plan.Health) plan.Member {
-	m := plan.Member{Name: name, ID: id,
-		Role:    plan.Voter,
+func fragmented(name string, id uint64, health model.Health) model.Member {
+	m := model.Member{Name: name, ID: id,
+		Role:    model.Voter,
 		Health:  health,
 		DBSize:  2000 << 20,
 		DBInUse: 100 << 20}
@@ -39,13 +39,13 @@ func TestWhenAnEtcdDefragStarts(t *testing.T) {
 		"waiting for EtcdDefrag a-twin to finish":          other("a-twin", 0),
 		"stuck DeadlineExceeded next=:":                    func(r *Run) { r.Deadline = r.Now.Add(-1) },
 		"waiting ClusterMissing next=:":                    func(r *Run) { r.Cluster = nil },
-		"waiting ClusterNotReady next=:":                   func(r *Run) { r.Cluster.Members[1].Health = plan.Silent },
+		"waiting ClusterNotReady next=:":                   func(r *Run) { r.Cluster.Members[1].Health = model.Silent },
 		"fulfilled NothingToReclaim b=Skipped a=Skipped":   func(r *Run) { r.Rule.FreeSpace = 4 << 30 },
 		`names "c", but the members are a, b`:              func(r *Run) { r.Rule.Only = []string{"a", "c"} },
 		"stuck DefragFailed b=Failed a=Failed":             func(r *Run) { r.Cluster.Space.Volume = 2 << 30 },
 	} {
-		r := Run{Ref: Ref{"tidy", testNow}, Now: testNow, Cluster: &plan.Cluster{Want: 2, ClusterID: 1, HasMemberList: true}}
-		r.Cluster.Members = []plan.Member{fragmented("a", 1, plan.Leads), fragmented("b", 2, plan.Serves)}
+		r := Run{Ref: Ref{"tidy", testNow}, Now: testNow, Cluster: &model.Cluster{Want: 2, ClusterID: 1, HasMemberList: true}}
+		r.Cluster.Members = []model.Member{fragmented("a", 1, model.Leads), fragmented("b", 2, model.Serves)}
 		change(&r)
 		if got := describe(Next(r)); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
@@ -58,7 +58,7 @@ func TestMembersTakeTurnsInAnEtcdDefrag(t *testing.T) {
 	done := Progress{true, Result{SizeBefore: 9 << 20, SizeAfter: 2 << 20, Finished: testNow}}
 	failed := Progress{true, Result{Reason: "Interrupted", Finished: testNow}}
 	past := testNow.Add(-1)
-	saving := plan.Activities{SnapshotRunning: plan.Yes, Snapshot: "nightly"}
+	saving := model.Activities{SnapshotRunning: model.Yes, Snapshot: "nightly"}
 	for want, r := range map[string]Run{
 		"a=Defragmented b=Pending next=b": {Members: members{"a": done, "b": {}}},
 		"a=Failed b=Pending next=b":       {Members: members{"a": failed, "b": {}}},

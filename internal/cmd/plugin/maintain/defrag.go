@@ -14,7 +14,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -130,7 +132,7 @@ func (m *defragOptions) checkDefragSafe(ctx context.Context, o *remote.Observati
 	}
 	o.PlannerInput.Activities = activities
 	for _, member := range o.PlannerInput.Members {
-		if refusal := plan.MayInterrupt(o.PlannerInput, member, plan.ManualDefrag); !refusal.Allowed() {
+		if refusal := safety.MayInterrupt(o.PlannerInput, member, model.ManualDefrag); !refusal.Allowed() {
 			return fmt.Errorf("cannot defragment now: %s; see kubectl etcd status %s", refusal.Why, o.Cluster.Name)
 		}
 	}
@@ -139,7 +141,7 @@ func (m *defragOptions) checkDefragSafe(ctx context.Context, o *remote.Observati
 
 // defragObstacle returns an error if one of the chosen members cannot be defragmented.
 func (m *defragOptions) defragObstacle(o *remote.Observation) error {
-	targets, blocked := plan.SelectDefragTargets(o.PlannerInput, plan.DefragRule{All: true})
+	targets, blocked := space.SelectDefragTargets(o.PlannerInput, space.DefragRule{All: true})
 	if blocked.Reason != "" {
 		return errors.New(blocked.Message)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 )
 
 // maxListedLeases is the number from which the count in the metrics has to do. A list of all leases costs the member memory.
@@ -47,9 +47,9 @@ func scanKeys(ctx context.Context, s *cli.Session, from *observe.Member, prefix 
 }
 
 // database combines a scan of all keys with the metrics and the leases.
-func (k *keyScan) database(ctx context.Context, s *cli.Session, o *remote.Observation) (d plan.Database, leasesListed bool) {
+func (k *keyScan) database(ctx context.Context, s *cli.Session, o *remote.Observation) (d space.Database, leasesListed bool) {
 	s.ReadCounts(ctx, o)
-	d = o.PlannerInput.DatabaseOf(k.member.Object.Name).WithKeys(k.total.Keys, k.total.Bytes)
+	d = space.DatabaseOf(o.PlannerInput, k.member.Object.Name).WithKeys(k.total.Keys, k.total.Bytes)
 	firstKept := k.member.Probe.Status.Revision - d.Revisions + 1
 	compacted, _ := slices.BinarySearch(k.creations, firstKept)
 	d.OnlyCreations = d.Known && int64(len(k.creations)-compacted) >= d.Revisions

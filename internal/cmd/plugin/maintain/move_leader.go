@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 func moveLeaderCommand(s *cli.Session) *cobra.Command {
@@ -111,7 +112,7 @@ func whyUnfitToLead(o *remote.Observation, m *observe.Member) string {
 	}
 	leader := o.PlannerInput.Members[slices.Index(o.State.Members, o.State.Leader())]
 	switch planned := o.PlannerInput.Members[i]; {
-	case planned.Role == plan.Learner:
+	case planned.Role == model.Learner:
 		return "is a learner, which has no vote yet"
 	case planned.Leaving():
 		return "is leaving the cluster"
@@ -138,8 +139,8 @@ func transferToNextLeader(ctx context.Context, o *remote.Observation, from *obse
 	return to.Name, nil
 }
 
-func nextLeader(o *remote.Observation, from *observe.Member) (plan.Member, bool) {
-	return plan.NextLeader(o.PlannerInput, o.PlannerInput.Members[slices.Index(o.State.Members, from)])
+func nextLeader(o *remote.Observation, from *observe.Member) (model.Member, bool) {
+	return lifecycle.NextLeader(o.PlannerInput, o.PlannerInput.Members[slices.Index(o.State.Members, from)])
 }
 
 func transfer(ctx context.Context, from, to *observe.Member) error {

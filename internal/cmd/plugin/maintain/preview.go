@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 )
 
 // preview prints what the defragmentation frees, and whom it interrupts.
@@ -18,11 +18,11 @@ func (m *defragOptions) preview(o *remote.Observation, byOperator bool) {
 	var isWorthwhile bool
 	for _, member := range m.SelectedVoters(o) {
 		name := member.Object.Name
-		d := c.DatabaseOf(name)
+		d := space.DatabaseOf(c, name)
 		free := d.Parts().Free
 		isWorthwhile = isWorthwhile || free >= d.Size/10
 		effect := "its clients wait meanwhile"
-		if byOperator && plan.RestartsForDefrag(c, name) {
+		if byOperator && space.RestartsForDefrag(c, name) {
 			effect = "it restarts, so its clients and watches reconnect"
 		}
 		if remote.IsLeader(member) && c.Voters() > 1 {
@@ -31,12 +31,12 @@ func (m *defragOptions) preview(o *remote.Observation, byOperator bool) {
 		_, _ = fmt.Fprintf(m.ErrOut, "Defragmenting %s frees about %s of %s; %s.\n", name, bytesize.Format(free), bytesize.Format(d.Size), effect)
 	}
 	if !isWorthwhile {
-		_ = m.Fprintf(m.ErrOut, "Warning: this frees little; %s.\n", c.LargestDatabase().DefragAdvice())
+		_ = m.Fprintf(m.ErrOut, "Warning: this frees little; %s.\n", space.LargestDatabase(c).DefragAdvice())
 	}
 }
 
 // databaseToCompact reads all keys for a dry run, if it can: metrics cannot tell a long history from a few large keys.
-func databaseToCompact(ctx context.Context, m *cli.Target, o *remote.Observation) (plan.Database, error) {
+func databaseToCompact(ctx context.Context, m *cli.Target, o *remote.Observation) (space.Database, error) {
 	if from, err := memberToRead(m, o); m.DryRun && err == nil {
 		keys, err := scanKeys(ctx, m.Session, from, "", func(etcd.KeyValue) {})
 		switch {
@@ -44,16 +44,16 @@ func databaseToCompact(ctx context.Context, m *cli.Target, o *remote.Observation
 			d, _ := keys.database(ctx, m.Session, o)
 			return d, nil
 		case ctx.Err() != nil:
-			return plan.Database{}, context.Cause(ctx)
+			return space.Database{}, context.Cause(ctx)
 		}
 		_, _ = fmt.Fprintf(m.ErrOut, "Warning: cannot estimate what is freed: %s: %s\n", from.Object.Name, remote.ShortError(err))
 	}
 	m.ReadCounts(ctx, o)
-	return o.PlannerInput.LargestDatabase(), nil
+	return space.LargestDatabase(o.PlannerInput), nil
 }
 
 // compactPreview says what a compaction that keeps some revisions frees, and whom it interrupts.
-func compactPreview(d plan.Database, keep int64, cluster string) string {
+func compactPreview(d space.Database, keep int64, cluster string) string {
 	if d.Known && d.Revisions <= keep {
 		return fmt.Sprintf("This frees nothing: these revisions are compacted already. See \"kubectl etcd usage %s\".\n", cluster)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/space"
 )
 
 // Usage is the output of "usage". Names of keys are escaped as in Go.
@@ -55,7 +55,7 @@ type DatabaseUsage struct {
 	Advice       string `json:"advice,omitempty"`
 }
 
-func newDatabaseUsage(d plan.Database, leasesListed bool) *DatabaseUsage {
+func newDatabaseUsage(d space.Database, leasesListed bool) *DatabaseUsage {
 	p := d.Parts()
 	u := &DatabaseUsage{
 		Bytes: d.Size, QuotaBytes: d.Quota, Leases: d.Leases, LeasesListed: leasesListed,

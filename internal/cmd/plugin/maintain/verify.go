@@ -11,8 +11,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 )
 
 func verifyDataCommand(s *cli.Session) *cobra.Command {
@@ -26,7 +27,7 @@ Exit codes:
   1  error, some members could not be compared, or no majority has the same data
   2  a member's data differs from the majority's. "kubectl etcd explain" says what the operator does about it`,
 		"  kubectl etcd verify demo", func(ctx context.Context, o *remote.Observation) error {
-			if refusal := plan.MayInterrupt(o.PlannerInput, plan.Member{}, plan.Comparison); !refusal.Allowed() {
+			if refusal := safety.MayInterrupt(o.PlannerInput, model.Member{}, model.Comparison); !refusal.Allowed() {
 				return fmt.Errorf("cannot compare the data now: %s; see kubectl etcd status %s", refusal.Why, o.Cluster.Name)
 			}
 			if o.State.NeedsPages() {

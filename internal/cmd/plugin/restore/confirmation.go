@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/recovery"
 )
 
 // confirmationFlags confirm the risks of a request, limit its validity, or cancel it. "recover" and "restore --in-place" share them.
@@ -21,7 +21,7 @@ type confirmationFlags struct {
 }
 
 // defaultValidity is the API's default for spec.recovery.timeoutSeconds.
-var defaultValidity = optionalDuration{Duration: plan.ConfirmationTimeout}
+var defaultValidity = optionalDuration{Duration: recovery.ConfirmationTimeout}
 
 func (f *confirmationFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
@@ -52,7 +52,7 @@ func (f *confirmationFlags) isSet() bool { return f.cancel || f.hasRequestFlags(
 
 // hasRequestFlags reports whether a flag for a new request differs from its default. Scripts may pass the default to any command.
 func (f *confirmationFlags) hasRequestFlags() bool {
-	return f.force || len(f.nodesOff) > 0 || f.expect != "" || f.validFor.Duration != plan.ConfirmationTimeout
+	return f.force || len(f.nodesOff) > 0 || f.expect != "" || f.validFor.Duration != recovery.ConfirmationTimeout
 }
 
 func (f *confirmationFlags) check(from string) error {

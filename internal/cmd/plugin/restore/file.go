@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -57,7 +57,7 @@ func (r *restoreOptions) checkFileFits(c *v1alpha2.EtcdCluster) error {
 		return nil
 	}
 	quota := resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c))
-	if !plan.FitsQuota(r.file.DatabaseBytes, quota) {
+	if !model.FitsQuota(r.file.DatabaseBytes, quota) {
 		return fmt.Errorf("%s has a database of %s, including its free pages, which is too much for a quota of %s: raise storage.size and "+
 			"options.quotaBackendBytes", r.from, bytesize.Format(r.file.DatabaseBytes), bytesize.Format(quota))
 	}

@@ -19,7 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
@@ -99,10 +100,10 @@ func (r *promoteOptions) run(ctx context.Context) error {
 	}
 	p.Ended = p.Ended && r.Clock.Since(p.Reached.Time.Time) <= archive.EndLifetime // the status is stale if the operator is down
 	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), resource.OverwriteOf(c))
-	ofSpec := plan.Standby{Wanted: true, TLSPending: !resource.HasReachedTLSStage(c), Paused: remote.DesiredMembers(c) == 0}
-	p.Comparison.Obstacle = cmp.Or(ofSpec.UnfitReason(), p.Comparison.Obstacle)
-	check := plan.PromotionCheck{Standby: observe.SiteOf(c), AuthOn: !p.Comparison.AuthOff}
-	p.overwritingRootSuffices = ofSpec.UnfitReason() == "" && check.OverwritingRootSuffices()
+	ofSpec := model.Standby{Wanted: true, TLSPending: !resource.HasReachedTLSStage(c), Paused: remote.DesiredMembers(c) == 0}
+	p.Comparison.Obstacle = cmp.Or(bootstrap.StandbyUnfitReason(ofSpec), p.Comparison.Obstacle)
+	check := bootstrap.PromotionCheck{Standby: observe.SiteOf(c), AuthOn: !p.Comparison.AuthOff}
+	p.overwritingRootSuffices = bootstrap.StandbyUnfitReason(ofSpec) == "" && check.OverwritingRootSuffices()
 	r.findNewer(ctx, c, &p)
 	if err := r.Print(cli.Result{Text: p.text}, "text"); err != nil {
 		return err

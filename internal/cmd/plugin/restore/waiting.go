@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -44,7 +44,7 @@ func (r *restoreOptions) waitingCluster(ctx context.Context) *v1alpha2.EtcdClust
 		return nil
 	}
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
-	isUndecided := ready != nil && plan.AwaitsInitialDataChoice(ready.Reason)
+	isUndecided := ready != nil && bootstrap.AwaitsInitialDataChoice(ready.Reason)
 	if !isUndecided && !resource.AwaitsInitialRestore(c) {
 		return nil
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -194,7 +195,7 @@ func PublishedSummary(c *v1alpha2.EtcdCluster) Operator {
 
 // summaryOf converts a decision of the operator's rules, so that it can be compared with PublishedSummary. Waiting becomes progressing,
 // because the conditions do not distinguish the two.
-func summaryOf(d plan.Decision) Summary {
+func summaryOf(d model.Decision) Summary {
 	outlook := d.Status
 	if outlook == progress.Waiting {
 		outlook = progress.Progressing

@@ -10,7 +10,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
 )
 
 // overdueSeconds is how long the operator may take for a step that is due. It covers the longest requeue interval (30 s)
@@ -43,7 +45,7 @@ func Explain(o *remote.Observation) Explanation {
 }
 
 // DecisionOf describes a decision of the operator's rules.
-func DecisionOf(d plan.Decision) *Decision {
+func DecisionOf(d model.Decision) *Decision {
 	return &Decision{
 		Summary: Summary{d.Status.String(), d.Reason, d.Message},
 		Rule:    d.Rule, RuleDoc: plan.RuleDoc(d.Rule), Step: stepText(d.Step),
@@ -70,15 +72,15 @@ func explainDifference(e Explanation) string {
 }
 
 // stepText names a step with its arguments, for example "Promote demo-abc12". It is empty if there is no step.
-func stepText(s plan.Step) string {
-	if _, nothing := s.(plan.Nothing); nothing || s == nil {
+func stepText(s model.Step) string {
+	if _, nothing := s.(model.Nothing); nothing || s == nil {
 		return ""
 	}
 	value := reflect.ValueOf(s)
-	text := []string{plan.StepName(s)}
+	text := []string{model.StepName(s)}
 	for i := range value.NumField() {
 		switch field := value.Field(i).Interface().(type) {
-		case plan.Ref:
+		case model.Ref:
 			text = append(text, field.Name)
 		case uint64:
 			text = append(text, observe.FormatID(field))
@@ -94,28 +96,28 @@ func stepText(s plan.Step) string {
 }
 
 // buildVerdicts lists which changes of each member the rules allow now, and whether a new member can be added.
-func buildVerdicts(c plan.Cluster) []Verdict {
-	out := []Verdict{verdictOf("", "add", plan.MayAdd(c, plan.Member{}))}
+func buildVerdicts(c model.Cluster) []Verdict {
+	out := []Verdict{verdictOf("", "add", safety.MayAdd(c, model.Member{}))}
 	for _, m := range c.Members {
 		switch {
-		case m.Role == plan.Learner:
-			out = append(out, verdictOf(m.Name, "promote", plan.MayPromote(c, m)), verdictOf(m.Name, "remove", plan.MayRemove(c, m)))
-		case m.Role == plan.Voter:
-			out = append(out, verdictOf(m.Name, "remove", plan.MayRemove(c, m)))
+		case m.Role == model.Learner:
+			out = append(out, verdictOf(m.Name, "promote", safety.MayPromote(c, m)), verdictOf(m.Name, "remove", safety.MayRemove(c, m)))
+		case m.Role == model.Voter:
+			out = append(out, verdictOf(m.Name, "remove", safety.MayRemove(c, m)))
 		case !m.Leaving():
-			out = append(out, verdictOf(m.Name, "add", plan.MayAdd(c, m)))
+			out = append(out, verdictOf(m.Name, "add", safety.MayAdd(c, m)))
 		}
 	}
 	for _, s := range c.UnknownMembers {
-		m := plan.Member{ID: s.ID, Role: plan.Voter}
+		m := model.Member{ID: s.ID, Role: model.Voter}
 		if s.Learner {
-			m.Role = plan.Learner
+			m.Role = model.Learner
 		}
-		out = append(out, verdictOf(observe.FormatID(s.ID), "remove", plan.MayRemove(c, m)))
+		out = append(out, verdictOf(observe.FormatID(s.ID), "remove", safety.MayRemove(c, m)))
 	}
 	return out
 }
 
-func verdictOf(member, change string, no plan.Refusal) Verdict {
+func verdictOf(member, change string, no model.Refusal) Verdict {
 	return Verdict{Member: member, Change: change, Allowed: no.Allowed(), Invariant: no.Invariant, Why: no.Why}
 }

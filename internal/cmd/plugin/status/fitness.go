@@ -8,8 +8,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
@@ -43,7 +44,7 @@ func (m *Member) applyGrayFailure() {
 }
 
 // failingState describes a member that runs without serving, before the operator has recorded a failure. It returns "" for other members.
-func failingState(p plan.Member, quorumServes bool) string {
+func failingState(p model.Member, quorumServes bool) string {
 	hasHadClients := p.Ready || p.WasReady()
 	switch {
 	case p.Healthy():
@@ -52,7 +53,7 @@ func failingState(p plan.Member, quorumServes bool) string {
 	case p.Stopping():
 	case p.Responded() && hasHadClients,
 		p.Starting && p.WasReady(),
-		p.Access == plan.AuthTimedOut && quorumServes && hasHadClients:
+		p.Access == model.AuthTimedOut && quorumServes && hasHadClients:
 		return notServing
 	}
 	return ""
@@ -64,8 +65,8 @@ func (a Summary) followsFromMeasurements() bool {
 }
 
 // measurementNotes say where the decision of the plugin may differ from that of the operator, because only the operator measures.
-func measurementNotes(c plan.Cluster) (notes []string) {
-	if slow := plan.MembersSlow(c); slow.Holds && c.Want > 0 {
+func measurementNotes(c model.Cluster) (notes []string) {
+	if slow := lifecycle.MembersSlow(c); slow.Holds && c.Want > 0 {
 		note := slow.Message
 		if !c.ManualReplacement && !fitness.Cause(slow.Reason).IsCPUStarvation() {
 			note += ". A member that stays far slower than a majority loses leadership and client traffic. The decision above ignores this, " +

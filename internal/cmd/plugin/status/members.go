@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // buildMembers describes each member for "status". It uses live values if the member responded, otherwise the recorded status.
@@ -83,7 +83,7 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 }
 
 // setLiveValues overwrites the recorded values with the observed ones.
-func setLiveValues(m *Member, o *remote.Observation, from *observe.Member, p plan.Member) {
+func setLiveValues(m *Member, o *remote.Observation, from *observe.Member, p model.Member) {
 	m.Healthy = p.Healthy()
 	m.Problem = p.Problem
 	m.State = memberState(p, from, o.PlannerInput.HealthyVoters() > 0)
@@ -116,15 +116,15 @@ func setLiveValues(m *Member, o *remote.Observation, from *observe.Member, p pla
 }
 
 // MemberRole returns the value of Member.Role for an observed member.
-func MemberRole(p plan.Member, o *remote.Observation) string {
+func MemberRole(p model.Member, o *remote.Observation) string {
 	switch {
 	case p.Leader():
 		return "leader"
-	case p.Role == plan.Voter && o.State.Leader() != nil:
+	case p.Role == model.Voter && o.State.Leader() != nil:
 		return "follower"
-	case p.Role == plan.Voter:
+	case p.Role == model.Voter:
 		return "voter"
-	case p.Role == plan.Learner:
+	case p.Role == model.Learner:
 		return "learner"
 	}
 	return "unlisted"
@@ -132,7 +132,7 @@ func MemberRole(p plan.Member, o *remote.Observation) string {
 
 // memberState describes a member in one or two words. A planned change, such as a removal, takes precedence over a
 // failure. Scripts compare these words, so they must not change; tables show clearer ones (stateTexts).
-func memberState(p plan.Member, from *observe.Member, quorumServes bool) string {
+func memberState(p model.Member, from *observe.Member, quorumServes bool) string {
 	switch {
 	case p.RemovalConfirmed():
 		return "removed"
@@ -155,7 +155,7 @@ func memberState(p plan.Member, from *observe.Member, quorumServes bool) string 
 }
 
 // failureReason returns the recorded failure of a member, otherwise the one that was just observed.
-func failureReason(p plan.Member, from *observe.Member) string {
+func failureReason(p model.Member, from *observe.Member) string {
 	if f := from.Object.Status.Failure; f != nil {
 		return f.Reason
 	}
@@ -163,7 +163,7 @@ func failureReason(p plan.Member, from *observe.Member) string {
 }
 
 // unreachableState describes a member that did not respond, or that responded with the wrong identity.
-func unreachableState(p plan.Member, from *observe.Member) string {
+func unreachableState(p model.Member, from *observe.Member) string {
 	switch {
 	case from.Probe.Status != nil:
 		return "not itself"
@@ -174,13 +174,13 @@ func unreachableState(p plan.Member, from *observe.Member) string {
 }
 
 // progressState describes a member that has no problem.
-func progressState(p plan.Member) string {
+func progressState(p model.Member) string {
 	switch {
-	case p.Role == plan.Unlisted:
+	case p.Role == model.Unlisted:
 		return "joining"
-	case p.Healthy() && p.Role == plan.Learner && p.CaughtUp:
+	case p.Healthy() && p.Role == model.Learner && p.CaughtUp:
 		return "caught up"
-	case p.Healthy() && p.Role == plan.Learner:
+	case p.Healthy() && p.Role == model.Learner:
 		return "catching up"
 	case p.Stopped():
 		return "no Pod"

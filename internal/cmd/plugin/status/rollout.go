@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -106,7 +106,7 @@ func updateStateOf(o *remote.Observation, i int, differs bool) UpdateState {
 		return UpdateLater
 	case p.PodOutdated && o.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete:
 		return UpdateOnPodDelete
-	case p.PodOutdated, p.Resize.IsActive(), p.Leaving(), p.Role != plan.Voter, o.Unreachable == nil && !p.Healthy(), !p.Ready:
+	case p.PodOutdated, p.Resize.IsActive(), p.Leaving(), p.Role != model.Voter, o.Unreachable == nil && !p.Healthy(), !p.Ready:
 		return UpdateNow
 	}
 	return UpdateDone
@@ -158,7 +158,7 @@ func (r *Rollout) setPhase(c *v1alpha2.EtcdCluster, published Operator) {
 }
 
 // markNext marks the member that is next, unless one is being updated. Like the operator, it takes the leader last.
-func markNext(members []plan.Member, states []UpdateState) {
+func markNext(members []model.Member, states []UpdateState) {
 	next := -1
 	for i, p := range members {
 		if states[i] != UpdateLater {
@@ -175,7 +175,7 @@ func markNext(members []plan.Member, states []UpdateState) {
 }
 
 // keepOnlyFailed clears the update state of all members except the one that failed.
-func (r *Rollout) keepOnlyFailed(members []plan.Member, states []UpdateState) {
+func (r *Rollout) keepOnlyFailed(members []model.Member, states []UpdateState) {
 	for i, p := range members {
 		states[i] = ""
 		if r.Failed != nil && p.Name == r.Failed.Member {

@@ -15,7 +15,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -106,9 +108,9 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 	o.AssumeUnreadableValid(&observed)
 	p.orderMembers(&state, observed)
 	kind := p.checkVersions(&state)
-	p.Refused = cmp.Or(p.Refused, observed.Versions.KnownCrash())
+	p.Refused = cmp.Or(p.Refused, upgrade.KnownCrash(observed.Versions))
 	if kind != etcdversion.SameMinor && p.Refused == "" && o.Unreachable == nil {
-		for _, c := range plan.Preflight(observed) {
+		for _, c := range upgrade.Preflight(observed) {
 			p.Checks = append(p.Checks, Check(c))
 		}
 	}
@@ -163,7 +165,7 @@ func (p *Proposal) checkVersions(s *observe.State) (kind etcdversion.Change) {
 }
 
 // orderMembers sets Order to the members that need an update, the leader last, and Changes to the fields that differ.
-func (p *Proposal) orderMembers(s *observe.State, observed plan.Cluster) {
+func (p *Proposal) orderMembers(s *observe.State, observed model.Cluster) {
 	var leader []MemberUpdate
 	for i, m := range s.Members {
 		changes := status.PendingChanges(s.Cluster, m)
@@ -183,7 +185,7 @@ func (p *Proposal) orderMembers(s *observe.State, observed plan.Cluster) {
 }
 
 // estimateImpact sets the effects on clients, and the duration.
-func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, observed plan.Cluster, podStart time.Duration) {
+func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, observed model.Cluster, podStart time.Duration) {
 	p.CancelsPending = len(p.Order) == 0 && p.FromVersion != p.ToVersion
 	p.Manual = c.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete &&
 		slices.ContainsFunc(p.Order, func(update MemberUpdate) bool { return !update.Replaced })
@@ -202,7 +204,7 @@ func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, observed plan.Cluster
 }
 
 // outageReason returns why the cluster is unavailable during a rolling restart, or "" if it stays available.
-func outageReason(observed plan.Cluster, order []MemberUpdate) string {
+func outageReason(observed model.Cluster, order []MemberUpdate) string {
 	n := observed.Voters()
 	if n > 2 || len(order) == 0 || order[0].Replaced {
 		return ""
@@ -229,7 +231,7 @@ func podStartTime(s *observe.State) time.Duration {
 	return took[(len(took)-1)/2]
 }
 
-func estimateDuration(observed plan.Cluster, p Proposal, podStart time.Duration) time.Duration {
+func estimateDuration(observed model.Cluster, p Proposal, podStart time.Duration) time.Duration {
 	took := time.Duration(len(p.Order)) * max(podStart-quickPodStart, 0)
 	copied := time.Duration(float64(observed.DBSize) / copyBytesPerSecond * float64(time.Second))
 	for _, update := range p.Order {

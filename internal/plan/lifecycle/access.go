@@ -1,0 +1,90 @@
+package lifecycle
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/plan/safety"
+	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
+
+// This file has the rules for a cluster whose quorum the operator cannot reach, because the quorum is lost or access is denied.
+
+// ReportAccessDenied reports that the operator reaches no quorum because members reject its credentials.
+func ReportAccessDenied(c model.Cluster) (model.Decision, bool) {
+	if c.HasMemberList || !c.IsAccessDenied() {
+		return model.NoDecision()
+	}
+	reason, message := c.AccessProblem()
+	return model.WaitFor(reason, message+adviseOutage(c), progress.RetryDelay)
+}
+
+// adviseOutage explains how to break a deadlock: the operator needs a restart to get access, but a lost voter blocks the restart, and
+// replacing that voter needs access.
+func adviseOutage(c model.Cluster) string {
+	lost := c.MembersThat(func(m model.Member) bool { return model.IsVoter(m) && m.Lost && !model.IsServing(m) })
+	isHeld := func(m model.Member) bool {
+		return m.DistrustsOperator() && model.NeedsRestart(m) && safety.QuorumWithout(c, m) != ""
+	}
+	if len(lost) == 0 || c.Count(isHeld) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; with %s down, restarting a member with the new CA would lose the quorum: %s%s",
+		model.MemberNames(lost), advisePause(c), model.MemberProblems(lost))
+}
+
+// advisePause says how to restart all members at once. A Pod with a terminating PVC blocks a pause, because its data is deleted when it
+// stops.
+func advisePause(c model.Cluster) string {
+	holders := c.MembersThat(model.HoldsDeletedVolume)
+	others := c.Count(func(m model.Member) bool { return model.IsServing(m) && !model.HoldsDeletedVolume(m) })
+	if len(holders) > 0 && others < quorum.Size(c.Voters()) {
+		return "do not delete Pod " + model.MemberNames(holders) + ": its PVC is terminating, and the quorum may need its data"
+	}
+	steps := []string{"to accept a short outage"}
+	for _, m := range holders {
+		steps = append(steps, "delete Pod "+m.Name)
+	}
+	return strings.Join(steps, ", ") + ", set replicas to 0, and scale back up once the cluster is paused"
+}
+
+// RestartDeniedMembers restarts members that reject the operator's credentials, if new certificates or TLS would change that. The operator
+// cannot check their health, so it restarts one at a time and relies on the readiness of their Pods.
+func RestartDeniedMembers(c model.Cluster) (model.Decision, bool) {
+	denied := c.MembersThat(MayRestartForAccess)
+	if len(denied) == 0 || c.LacksMutualTrust {
+		return model.NoDecision()
+	}
+	next := nextToRoll(denied)
+	if i := slices.IndexFunc(denied, func(m model.Member) bool { return !m.Ready }); i >= 0 {
+		next = denied[i]
+	}
+	if !safety.MayInterrupt(c, next, model.Restart).Allowed() {
+		return model.NoDecision()
+	}
+	// The restart of a member that is not ready interrupts nothing, so it waits for no other one.
+	if m, ok := c.FirstMember(MightBeUnavailableVoter); ok && next.Ready {
+		return model.WaitFor(reasons.RestartingMember,
+			fmt.Sprintf("%d members reject the operator's credentials and have to restart to update their %s: "+
+				"waiting until %s is ready", len(denied), denied[0].RestartChanges, m.Name), model.EtcdDelay)
+	}
+	return model.TakeStep(model.UpdateMember{Name: next.Name}, reasons.UpdatingMember,
+		fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", next.Name, next.RestartChanges))
+}
+
+func MayRestartForAccess(m model.Member) bool {
+	canRestart := !m.LacksCertificate && !model.HoldsDeletedVolume(m)
+	return m.AccessDenied() && m.OverridesOnDelete && model.NeedsRestart(m) && canRestart
+}
+
+// MightBeUnavailableVoter reports whether m may be a voter, and is unready or about to restart. An unrecorded member is ignored: it has not
+// been promoted, and cannot progress while the voters reject the operator.
+func MightBeUnavailableVoter(m model.Member) bool {
+	mightVote := (model.IsVoter(m) || m.Recorded) && !m.RemovalConfirmed()
+	stopsSoon := model.IsRestartImminent(m) && !model.HoldsDeletedVolume(m)
+	return mightVote && (!m.Ready || stopsSoon)
+}

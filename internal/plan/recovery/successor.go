@@ -1,0 +1,172 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
+
+const (
+	// volumeTimeout is how long a successor waits for its own volume after it was denied one. Another disk may be released soon.
+	volumeTimeout = 15 * time.Second
+	// placementTimeout is how long a new member waits for a node and a volume before it falls back to a previous member's volume.
+	placementTimeout = 2 * time.Minute
+)
+
+// ContainerFailure is the failure of a container that prepares a successor. Reason is reported by the launcher or an agent.
+type ContainerFailure struct {
+	Reason, Message string
+	Restarts        int
+}
+
+// transientFailures may not recur, so the kubelet may restart the container maxRestarts times.
+var transientFailures = []string{reasons.Interrupted, reasons.StoreUnreachable, reasons.StoreFailed, reasons.StreamBroken,
+	reasons.NoHealthyMember}
+
+const maxRestarts = 3
+
+// SuccessorAfter returns the state of the successor after a container failure.
+func SuccessorAfter(n model.Successor, s ContainerFailure) model.Successor {
+	switch {
+	case n.SharedVolume != "" && (s.Reason == reasons.NoRoom || s.Reason == reasons.DataUnreadable):
+		n.Lacks = model.LacksSpace
+		n.Problem = n.SharedVolume + ": " + s.Message
+	case slices.Contains(transientFailures, s.Reason) && s.Restarts <= maxRestarts:
+		n.Problem = s.Message
+	default:
+		n.State = model.SuccessorFailed
+		n.Problem = "the new member cannot start with the data: " + s.Reason + ": " + s.Message
+	}
+	return n
+}
+
+// prepareSuccessor chooses the source, and returns the next step or wait for the successor. It returns false once the successor is
+// verified, or lacks only the data of a volume that is still in use.
+func prepareSuccessor(c model.Cluster) (model.DataSource, model.Decision, bool) {
+	source, d, ok := chooseSource(c)
+	if i := slices.IndexFunc(c.Recovery.Sources, func(s model.DataSource) bool { return lacksRoomForSpeculation(c, s) }); i >= 0 {
+		d, ok = model.TakeStep(model.NameSuccessor{}, reasons.Recovering,
+			"retrying with another new member: the node of "+c.Recovery.Sources[i].Name+" has no room for another Pod")
+	}
+	stages := []func(model.Cluster, model.DataSource) (model.Decision, bool){
+		orOtherSettings(ensureUsableSuccessor), createSuccessor, awaitSuccessorData,
+	}
+	for _, next := range stages {
+		if !ok {
+			d, ok = next(c, source)
+		}
+	}
+	return source, d, ok
+}
+
+// ensureUsableSuccessor names a new successor if there is none, or if the current one is unusable.
+func ensureUsableSuccessor(c model.Cluster, source model.DataSource) (model.Decision, bool) {
+	n := c.Recovery.Successor
+	switch {
+	case n.State == model.NoSuccessor:
+		return nameSuccessor(source.InUse && c.IsQuorumGone() && c.Recovery.Phase == model.RecoveryChecking)
+	case whySpeculationFailed(c) != "":
+		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying with another new member: "+whySpeculationFailed(c))
+	case n.State == model.SuccessorLost:
+		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying with another new member: "+n.Problem)
+	case isOutdatedFor(n, source):
+		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering,
+			"retrying with another new member: the data or the settings for "+n.Name+" have changed")
+	case n.State != model.SuccessorFailed:
+		return moveSuccessor(c)
+	case !canAbortRecovery(c) && c.SinceLastStep >= placementTimeout:
+		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying: "+n.Problem)
+	}
+	return failRecovery(c, n.Problem)
+}
+
+func nameSuccessor(speculative bool) (model.Decision, bool) {
+	return model.TakeStep(model.NameSuccessor{Speculative: speculative}, reasons.Recovering,
+		"choosing the name of the new member that restores the data")
+}
+
+func isOutdatedFor(n model.Successor, source model.DataSource) bool {
+	hasOtherSource := n.State >= model.SuccessorHasPod && n.Source != source.Name && (n.Source != "" || source.Kind != model.OnVolume)
+	return n.Outdated || hasOtherSource || hasStaleCopy(n, source)
+}
+
+// startSender creates the Pod that sends s. An ordinary successor gets the data from the inspection Pod, so that it is exactly the data
+// that was inspected.
+func startSender(c model.Cluster, s model.DataSource) (model.Decision, bool) {
+	if c.Recovery.Successor.Speculative {
+		return model.TakeStep(model.SendData{Source: s.Name}, reasons.Recovering, "mounting "+s.Name+" (read-only) for the new member")
+	}
+	return readSource(s)
+}
+
+// moveSuccessor falls back to a second directory on a previous member's volume if the successor gets no volume. It tries each volume once.
+func moveSuccessor(c model.Cluster) (model.Decision, bool) {
+	n := c.Recovery.Successor
+	if why := c.RefusalOf(model.CreateSuccessorVolume{}); why != "" {
+		n.Lacks = model.LacksVolume
+		n.Problem = why
+	}
+	timeout, isShort := map[model.Shortage]time.Duration{
+		model.LacksNode: placementTimeout, model.LacksVolume: volumeTimeout, model.LacksSpace: 0,
+	}[n.Lacks]
+	switch {
+	case !isShort || n.Age < timeout:
+		return model.NoDecision()
+	case len(n.ShareableVolumes) > 0:
+		return model.TakeStep(model.NameSuccessor{Beside: n.ShareableVolumes[0]}, reasons.Recovering,
+			"restoring into a separate directory on the existing PVC "+n.ShareableVolumes[0]+": "+n.Problem)
+	case n.SharedVolume == "":
+		return model.NoDecision()
+	case !canAbortRecovery(c) && c.SinceLastStep >= placementTimeout:
+		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying: "+n.Problem)
+	}
+	return failRecovery(c, "no new volume is available, and no existing one has space for a second copy of the data ("+n.Problem+
+		"): add a disk, raise the storage quota, or increase storage.size")
+}
+
+func createSuccessor(c model.Cluster, source model.DataSource) (model.Decision, bool) {
+	switch n := c.Recovery.Successor; {
+	case n.State < model.SuccessorRestoring && source.Sender == model.NoSender:
+		return startSender(c, source)
+	case n.State == model.SuccessorNamed:
+		return model.TakeStep(model.CreateSuccessorVolume{}, reasons.Recovering, "preparing a volume for "+n.Name)
+	case n.State == model.SuccessorHasVolume && n.Problem != "":
+		return awaitInRecovery(c, n.Problem)
+	case n.State == model.SuccessorHasVolume:
+		return model.TakeStep(model.CreateSuccessorPod{Source: source.Name}, reasons.Recovering,
+			"creating Pod "+n.Name+" to restore the data; it serves no clients yet")
+	case n.State == model.SuccessorHasPod:
+		return model.TakeStep(model.RecordSuccessor{}, reasons.Recovering, "recording the Pod and the volume of "+n.Name)
+	}
+	return model.NoDecision()
+}
+
+// awaitSuccessorData connects the successor to its source, and waits for it.
+func awaitSuccessorData(c model.Cluster, source model.DataSource) (model.Decision, bool) {
+	n := c.Recovery.Successor
+	switch needsData := n.State < model.SuccessorRestoring; {
+	case needsData && source.Sender == model.SenderStarting:
+		return awaitInRecovery(c, "reading "+source.Name+source.Why)
+	case needsData && source.Sender == model.SenderReady:
+		return model.TakeStep(model.ConnectSuccessor{Source: source.Name}, reasons.Recovering, "connecting "+n.Name+" to "+source.Name)
+	case n.State == model.SuccessorVerified, n.State == model.SuccessorFetching && source.InUse && !n.Speculative:
+		return model.NoDecision()
+	case n.Lacks == model.LacksNodeCapacity && c.Recovery.IsInitial:
+		n.Problem += "; free capacity for one more Pod"
+	case n.Lacks == model.LacksNodeCapacity && c.Recovery.Phase == model.RecoveryChecking && !c.InMemory:
+		n.Problem += "; free capacity for one more Pod, or pause the members first with " + c.Command("recover", "--yes --force")
+	}
+	doing := map[model.SuccessorState]string{
+		model.SuccessorStarting:  "is starting, and will restore",
+		model.SuccessorFetching:  "is fetching",
+		model.SuccessorRestoring: "is restoring",
+	}
+	message := fmt.Sprintf("the new member %s %s %s", n.Name, doing[n.State], describeSource(source))
+	if n.Problem != "" {
+		message += ": " + n.Problem
+	}
+	return awaitInRecovery(c, message)
+}
