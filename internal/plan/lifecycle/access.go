@@ -76,6 +76,7 @@ func RestartDeniedMembers(c model.Cluster) (model.Decision, bool) {
 		fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", next.Name, next.RestartChanges))
 }
 
+// MayRestartForAccess reports whether m rejects the operator, and a restart with its pending certificates can change that.
 func MayRestartForAccess(m model.Member) bool {
 	canRestart := !m.LacksCertificate && !model.HoldsDeletedVolume(m)
 	return m.AccessDenied() && m.OverridesOnDelete && model.NeedsRestart(m) && canRestart

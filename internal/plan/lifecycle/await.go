@@ -61,6 +61,7 @@ func AwaitDeletion(c model.Cluster) (model.Decision, bool) {
 			len(old), len(c.Members), old[0].ReplacementChanges, model.MemberNames(old)), progress.IdleDelay)
 }
 
+// AwaitCertificates reports certificates that have to be repaired by hand, or that a restart waits for.
 func AwaitCertificates(c model.Cluster) (model.Decision, bool) {
 	if c.TLSProblem != "" {
 		return model.WaitFor(reasons.AwaitingCertificates, "members keep their current certificates: "+c.TLSProblem, progress.RepairDelay)
@@ -73,6 +74,7 @@ func AwaitCertificates(c model.Cluster) (model.Decision, bool) {
 		model.MemberNames(waiting), progress.RetryDelay)
 }
 
+// AwaitAuthentication reports why authentication, users and roles do not match the spec yet.
 func AwaitAuthentication(c model.Cluster) (model.Decision, bool) {
 	if c.AuthPendingReason == "" {
 		return model.NoDecision()

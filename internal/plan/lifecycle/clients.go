@@ -71,6 +71,7 @@ func IsWorthDraining(c model.Cluster, m model.Member) bool {
 	return !safety.IsReadQuickly(model.DataSize(c)) && len(c.Alarms) == 0 && safety.MayWithhold(c, m)
 }
 
+// IsDrainedForDefrag reports whether m leaves the client Service and restarts before a requested defragmentation.
 func IsDrainedForDefrag(c model.Cluster, m model.Member) bool {
 	return IsWorthDraining(c, m) && RestartObstacle(c, m) == ""
 }

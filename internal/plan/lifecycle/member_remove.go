@@ -26,6 +26,7 @@ func FinishDeparture(c model.Cluster) (model.Decision, bool) {
 		fmt.Sprintf("etcd no longer lists %s: deleting its Pod", m.Name))
 }
 
+// ForgetRemoved deletes the EtcdMember of a removed member, once its Pod and volume are gone.
 func ForgetRemoved(c model.Cluster) (model.Decision, bool) {
 	m, ok := c.FirstMember(func(m model.Member) bool {
 		return m.RemovalConfirmed() && m.Gone() && c.OrdinalsRecorded && !c.WasRefused(model.DeleteMember{Name: m.Name})
@@ -37,6 +38,7 @@ func ForgetRemoved(c model.Cluster) (model.Decision, bool) {
 		fmt.Sprintf("deleting the EtcdMember of %s: its Pod is gone, and its volume was deleted or set aside", m.Name))
 }
 
+// IsExpelled reports whether m was removed from etcd without the operator.
 func IsExpelled(m model.Member) bool { return m.Admitted && m.Role == model.Unlisted && !m.Leaving() }
 
 // ReplaceExpelled marks a member as leaving that was removed from etcd without the operator. Other rules then clean up and add a new one.

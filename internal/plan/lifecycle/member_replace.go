@@ -269,6 +269,7 @@ func replacementReason(c model.Cluster, m model.Member) string {
 	return m.LossReason
 }
 
+// FleetLimit names the refusal of work for which the cluster has no concurrency slot.
 const FleetLimit = "FleetLimit"
 
 // NeedsSlot reports whether replacing m needs a slot. A learner is part of a change in progress, and a ready spare already has the data.

@@ -58,6 +58,7 @@ func StopMembers(c model.Cluster) (model.Decision, bool) {
 	return model.NoDecision()
 }
 
+// ResumeMembers lets paused members start again, without waiting for each other.
 func ResumeMembers(c model.Cluster) (model.Decision, bool) {
 	m, ok := c.FirstMember(func(m model.Member) bool { return m.ShouldPause && !m.RemovalConfirmed() })
 	if !ok {

@@ -16,6 +16,7 @@ func isMemoryDue(c model.Cluster, m model.Member) bool {
 	return mightHelp && (m.UnreadyFor >= model.LastingFailureTimeout || m.Memory.RestartedRepeatedly || restartsAnyway)
 }
 
+// AddMemory gives more memory to a member that was OOM-killed or hangs, ahead of any rollout.
 func AddMemory(c model.Cluster) (model.Decision, bool) {
 	awaitsCorrection := func(m model.Member) bool { return m.Memory.Lowered && m.Down && !m.CannotRestart }
 	if m, ok := c.FirstMember(awaitsCorrection); ok && mayRestartUnhealthy(c, m) {

@@ -46,6 +46,7 @@ func MayRestartOptionally(c model.Cluster, m model.Member) bool {
 	return RestartObstacle(c, m) == "" && !wouldBackOff(m) && isFollower && isGoodTime && keepsQuorum
 }
 
+// BeginRestart plans an optional restart of m, if MayRestartOptionally allows it.
 func BeginRestart(c model.Cluster, m model.Member, why string) (model.Decision, bool) {
 	if hasOptionalRestart(m) || !MayRestartOptionally(c, m) {
 		return model.NoDecision()

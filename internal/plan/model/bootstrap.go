@@ -11,6 +11,7 @@ import (
 // Velero has recreated the object, and clients would find an empty or old database. The rule in this file stalls such a cluster
 // until the user chooses its initial data, with "kubectl etcd restore" or with StartWithAnnotation.
 
+// StartWithAnnotation has the user's choice of initial data.
 const StartWithAnnotation = "etcd-operator.cozystack.io/start-with"
 
 // PreviousClusterSigns holds the evidence that a new cluster replaces one that had data, and the user's choice of initial data.

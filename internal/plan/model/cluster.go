@@ -99,11 +99,15 @@ type Cluster struct {
 	ProgressDeadline time.Duration // after this time without a step, waiting is reported as a failure; 0 means never
 }
 
+// IsFormed reports whether the status records etcd's cluster ID.
 func (c Cluster) IsFormed() bool { return c.ClusterID != 0 }
+
+// IsOverdue reports whether the progress deadline has passed since the last step. A standby may wait forever.
 func (c Cluster) IsOverdue() bool {
 	return c.ProgressDeadline > 0 && c.SinceLastStep >= c.ProgressDeadline && !c.Standby.Wanted
 }
 
+// Count counts the members that match. Like the other methods that take a predicate, it ignores spares and external members.
 func (c Cluster) Count(is func(Member) bool) (n int) {
 	for i := range c.Members {
 		if is(c.Members[i]) {
@@ -113,6 +117,7 @@ func (c Cluster) Count(is func(Member) bool) (n int) {
 	return n
 }
 
+// FirstMember returns the member with the lowest ordinal that matches.
 func (c Cluster) FirstMember(is func(Member) bool) (Member, bool) {
 	for i := range c.Members {
 		if is(c.Members[i]) {
@@ -122,6 +127,7 @@ func (c Cluster) FirstMember(is func(Member) bool) (Member, bool) {
 	return Member{}, false
 }
 
+// FindMember returns the member with this name.
 func (c Cluster) FindMember(name string) (Member, bool) {
 	return c.FirstMember(func(m Member) bool { return m.Name == name })
 }
@@ -131,6 +137,7 @@ func (c Cluster) IsResponding(name string) bool {
 	return slices.ContainsFunc(slices.Concat(c.Members, c.Spare.Members), func(m Member) bool { return m.Name == name && IsResponding(m) })
 }
 
+// MembersThat returns the members that match, ordered by ordinal.
 func (c Cluster) MembersThat(is func(Member) bool) (ms []Member) {
 	for i := range c.Members {
 		if is(c.Members[i]) {
@@ -151,6 +158,7 @@ func (c Cluster) Voters() int {
 	return n
 }
 
+// CountLearners counts the learners, including those without an EtcdMember, but not the spare.
 func (c Cluster) CountLearners() int {
 	n := c.Count(IsLearner) + c.CountExternal(IsLearner)
 	for _, s := range c.UnknownMembers {
@@ -261,6 +269,7 @@ type UnknownMember struct {
 	External bool // it is an external member of a join whose spec.join was removed
 }
 
+// AsMember returns u in the form that invariants take.
 func (u UnknownMember) AsMember() Member {
 	if u.Learner {
 		return Member{ID: u.ID, Role: Learner}
@@ -325,6 +334,7 @@ func (c Cluster) canDoWithout(step Step) bool {
 	return step == Apply{ClientService} && !c.Lacks(ClientService) && c.Count(isDrained) > 0
 }
 
+// WasRefused reports whether Kubernetes has refused s in this reconcile.
 func (c Cluster) WasRefused(s Step) bool {
 	return slices.ContainsFunc(c.RefusedSteps, func(b RefusedStep) bool { return b.Step == s })
 }

@@ -27,6 +27,7 @@ type Decision struct {
 	RecoveryObstacle RecoveryObstacle // empty if there is none
 }
 
+// IsStep reports whether d changes something. Otherwise it only waits or reports.
 func (d Decision) IsStep() bool { return d.Step != nil && d.Step != Step(Nothing{}) }
 
 // Advances reports whether the step brings the cluster closer to its spec.
@@ -59,6 +60,7 @@ func AskEtcd(s Step, reason, message string) (Decision, bool) {
 	return Decision{Step: s, Status: progress.Progressing, Reason: reason, Message: message, RequeueAfter: EtcdDelay}, true
 }
 
+// WaitFor returns a decision to wait for something that may happen by itself.
 func WaitFor(reason, message string, requeueAfter time.Duration) (Decision, bool) {
 	return Decision{Step: Nothing{}, Status: progress.Waiting, Reason: reason, Message: message, RequeueAfter: requeueAfter}, true
 }
@@ -75,6 +77,7 @@ func Stall(reason, message string) (Decision, bool) {
 	return Decision{Step: Nothing{}, Status: progress.Stalled, Reason: reason, Message: message, RequeueAfter: progress.RepairDelay}, true
 }
 
+// NoDecision is the result of a rule that does not apply.
 func NoDecision() (Decision, bool) { return Decision{}, false }
 
 // This file has the invariants under which a member may be added, promoted, removed or replaced without risk to the quorum or the data. The

@@ -12,8 +12,10 @@ type Effect struct {
 // EffectOf returns the effect that s declares.
 func EffectOf(s Step) Effect { return s.effect() }
 
+// EffectKind says which invariants the gate checks for a step.
 type EffectKind int
 
+// The kinds of effects.
 const (
 	Harmless          EffectKind = iota
 	AddsMember                   // etcd lists one more learner

@@ -45,6 +45,7 @@ type Join struct {
 	Divergence string // result of the last comparison, if the data of an external member differs
 }
 
+// IsInStage reports whether the members are joining an external cluster, and are in stage s.
 func (c Cluster) IsInStage(s JoinStage) bool { return c.Join != nil && c.Join.Stage == s }
 
 // ServesOldClients reports whether etcd still serves at the external endpoints. The cluster's own Service is created late in a join.
@@ -56,6 +57,7 @@ func (c Cluster) ServesOldClients() bool {
 // External returns a cluster of only the external members.
 func (c Cluster) External() Cluster { return Cluster{Members: c.Join.External} }
 
+// CountExternal counts the external members that match. Without a join, there are none.
 func (c Cluster) CountExternal(is func(Member) bool) int {
 	if c.Join == nil {
 		return 0

@@ -7,6 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
+// MemberNames lists the names of members for a message.
 func MemberNames(ms []Member) string {
 	s := make([]string, len(ms))
 	for i, m := range ms {
@@ -42,6 +43,7 @@ func (c Cluster) DescribeFirst(does string, isInTheWay func(Member) bool) string
 	return ""
 }
 
+// RestoreCommand returns the command that starts the new cluster from a data source.
 func (o PreviousClusterSigns) RestoreCommand(from string) string {
 	return fmt.Sprintf("kubectl etcd -n %s restore %s --from %s --apply", o.Namespace, o.Name, from)
 }
@@ -54,6 +56,7 @@ func (r Rollout) RollbackMessage() string {
 	return "; rolled back to the previous configuration, because the rollout failed: " + r.FailureMessage
 }
 
+// UnknownQuorumMessage explains why Cluster.IsQuorumUnknown is true.
 func UnknownQuorumMessage(c Cluster) string {
 	return fmt.Sprintf("cluster availability is unknown: %d of %d voters respond to the operator, but a majority of the Pods is ready%s",
 		c.HealthyVoters(), c.Voters(), MemberProblems(c.Members))

@@ -87,6 +87,7 @@ func (r Recovery) HasStopped() bool {
 	return r.Phase == RecoveryStopping || r.Phase == RecoveryReplacing || r.Phase == RecoveryForming
 }
 
+// IsActive reports whether a recovery has begun, and the cluster does not serve its data yet.
 func (r Recovery) IsActive() bool { return r.Phase == RecoveryChecking || r.HasStopped() }
 
 // Reuse says whether members that join after a recovery, or a restore from volumes, reuse the previous members' volumes. Those are
@@ -111,6 +112,7 @@ type UnusedData struct {
 	Cleanup           CleanupState
 }
 
+// Name identifies the directory as PVC/DIRECTORY.
 func (u UnusedData) Name() string { return u.Volume + "/" + u.Directory }
 
 // CleanupState is the state of the Pod that deletes unused data.
@@ -137,6 +139,7 @@ func (o RecoveryObstacle) Mark(d Decision, ok bool) (Decision, bool) {
 // RecoveryObstacle is why a recovery waits for a user. Its values are named as in the API.
 type RecoveryObstacle string
 
+// IsUnpausable reports whether m loses its data when it stops.
 func (r Recovery) IsUnpausable(m Member) bool { return slices.Contains(r.Unpausable, m.Name) }
 
 // AwaitsInitialData reports whether a new cluster restores from volumes, and has not passed the point of no return.

@@ -41,6 +41,7 @@ type LossBound struct {
 	Complete  bool      // no write is lost
 }
 
+// IsPending reports whether s is still to be read.
 func (s DataSource) IsPending() bool { return s.State == NotRead || s.State == Reading }
 
 // IsSilent reports whether s is a member that has not reported its revision. It may be ahead of all other data sources.
@@ -119,6 +120,7 @@ func (s DataSource) IsAsNewAs(other DataSource) bool {
 	return s.Name == other.Original || s.EndsLike(other.Position) || (s.ClusterID == other.ClusterID && !other.IsNewerThan(s))
 }
 
+// HasLongerLogThan reports whether both are Raft logs of the same cluster, and p would win an election against other.
 func (p Position) HasLongerLogThan(other Position) bool {
 	areLogs := p.Index > 0 && other.Index > 0 && p.ClusterID == other.ClusterID
 	return areLogs && (p.Term > other.Term || (p.Term == other.Term && p.Index > other.Index))
@@ -129,6 +131,7 @@ func (p Position) EndsLike(other Position) bool {
 	return p.Index > 0 && p.ClusterID == other.ClusterID && p.Term == other.Term && p.Index == other.Index
 }
 
+// FindCopy returns the data source with this name.
 func FindCopy(all []DataSource, name string) (DataSource, bool) {
 	if i := slices.IndexFunc(all, func(s DataSource) bool { return s.Name == name }); i >= 0 {
 		return all[i], true

@@ -43,6 +43,7 @@ const (
 // HasFailed reports whether the operator has stopped taking this step.
 func (a Attempt) HasFailed() bool { return a.Outcome == NoEffect || a.Outcome == OOMKilled }
 
+// LastAttempt returns the last use of a remediation, or the zero Attempt.
 func (c Cluster) LastAttempt(step RemediationStep) Attempt {
 	if i := slices.IndexFunc(c.Remediations, func(a Attempt) bool { return a.Step == step }); i >= 0 {
 		return c.Remediations[i]
@@ -53,6 +54,7 @@ func (c Cluster) LastAttempt(step RemediationStep) Attempt {
 // RemediationStep names a remediation. Its values appear in the status.
 type RemediationStep string
 
+// The remediations.
 const (
 	LeaderRemediation     RemediationStep = "MoveLeader"
 	ClientsRemediation    RemediationStep = "MoveClients"

@@ -21,6 +21,7 @@ type Rollout struct {
 // startRate is how fast a starting member reads its database at least, in bytes per second: a third of the usual 20 MB/s.
 const startRate = 20_000_000 / 3
 
+// UnreadyTimeout is how long a member may be unready, in addition to the time to read its database.
 const UnreadyTimeout = 2 * time.Minute
 
 // LastingFailureTimeout is how long a member may be unready with a new template if its failure is permanent. Otherwise
@@ -35,6 +36,7 @@ func (c Cluster) IsTooLong(unready time.Duration) bool {
 // ReadTime is how long a starting member may need to read its database.
 func (c Cluster) ReadTime() time.Duration { return TimeToRead(c.DBSize) }
 
+// TimeToRead is how long a starting member may need to read a database of this size.
 func TimeToRead(bytes int64) time.Duration { return time.Duration(bytes/startRate) * time.Second }
 
 // This file has the rules for rolling restarts. A template is the set of settings that a member was given; see Rollout.

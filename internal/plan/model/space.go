@@ -47,8 +47,10 @@ type History struct {
 // DatabaseUse is how many bytes the fullest database uses, and the lowest quota.
 type DatabaseUse struct{ Used, Quota int64 }
 
+// Share returns a percentage of the quota, in bytes.
 func (u DatabaseUse) Share(percent int64) int64 { return u.Quota / 100 * percent }
 
+// DatabaseUse returns how full the databases are. It ignores members that report no sizes.
 func (c Cluster) DatabaseUse() (u DatabaseUse) {
 	for _, m := range c.Members {
 		if m.DBInUse > 0 && m.Quota > 0 {

@@ -58,6 +58,7 @@ func (c Cluster) WithSpares() Cluster {
 	return c
 }
 
+// IsSpare reports whether the named member is a spare, or was one and is leaving.
 func (c Cluster) IsSpare(name string) bool {
 	_, is := c.OnlySpares().FindMember(name)
 	return is

@@ -14,6 +14,7 @@ type AvoidedDomains struct {
 	CrowdedZones []string // zones that are avoided only by preference, even with Strict
 }
 
+// Has reports whether a node or its zone is avoided.
 func (a AvoidedDomains) Has(p Topology) bool {
 	return slices.Contains(a.Nodes, p.Node) || slices.Contains(a.Zones, p.Zone)
 }

@@ -16,6 +16,7 @@ func startsFromVolumes(c model.Cluster) bool {
 	return c.Restore.FromVolumes && c.Want > 0 && undecided == ""
 }
 
+// BeginRestoreOfVolumes begins the recovery that gives a new cluster the data of retained volumes.
 func BeginRestoreOfVolumes(c model.Cluster) (model.Decision, bool) {
 	mightHaveFormed := len(c.Orphans)+len(c.SetAside) > 0
 	if !startsFromVolumes(c) || mightHaveFormed || c.Recovery.IsActive() {

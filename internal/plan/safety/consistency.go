@@ -13,6 +13,7 @@ func IsReplacedByChoice(m model.Member) bool {
 	return worksWell && m.ReplacementRequested && model.IsStaying(m) && !m.ReplacementRecorded
 }
 
+// PendingComparison says why a planned replacement has to wait for a comparison of the data, or returns "".
 func PendingComparison(c model.Cluster) string {
 	if c.Consistency.Pending && c.IsWhole() && c.Voters() > 1 && !c.IsDisputed() {
 		return "the members' data is compared first, because the new member copies the leader's data"
@@ -55,6 +56,7 @@ func isLastOfGroup(c model.Cluster, m model.Member) bool {
 	})
 }
 
+// DisputeMessage names the groups of members with different data, and says how a user decides.
 func DisputeMessage(c model.Cluster) string {
 	var groups []string
 	for _, names := range c.Consistency.Groups {
@@ -64,4 +66,5 @@ func DisputeMessage(c model.Cluster) string {
 		"find the right data, then annotate all EtcdMembers with wrong data with etcd-operator.cozystack.io/replace=diverged"
 }
 
+// DataCompared names the invariant that a planned replacement waits for. A wait for it starts a comparison.
 const DataCompared = "DataCompared"

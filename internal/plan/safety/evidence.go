@@ -159,6 +159,7 @@ var EvidenceClasses = []Evidence{
 	{Reason: reasons.NameTaken, External: true, Doc: "An object that is not part of the cluster has a name that the member needs."},
 }
 
+// EvidenceFor returns the class of a failure. It is zero for an unknown reason, which never leads to a replacement.
 func EvidenceFor(reason string) Evidence {
 	for _, class := range EvidenceClasses {
 		if class.Reason == reason {

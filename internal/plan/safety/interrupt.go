@@ -251,6 +251,7 @@ func HasWrongTemplate(c model.Cluster, m model.Member) bool {
 	return (m.PodRefusedFor > 0 || (model.IsPodRecreationDue(m) && !c.Rollout.IsUntested)) && versionObstacle(c, m) == ""
 }
 
+// SuccessorProven says why the members of a previous cluster must not stop for the first new member yet, or returns "".
 func SuccessorProven(c model.Cluster, _ model.Member) string {
 	n := c.Recovery.Successor
 	hasUnusableSource := slices.ContainsFunc(c.Recovery.Sources, func(s model.DataSource) bool {

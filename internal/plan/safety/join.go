@@ -28,6 +28,7 @@ func joinInvariant(name, doc string, broken func(model.Cluster, model.Member) st
 	}}
 }
 
+// InvariantAddresses names the invariant that an administrator can meet by allowing an address.
 const InvariantAddresses = "AddressesAllowed"
 
 // compatibilityInvariants must hold before a new member is added to an external cluster.
@@ -59,6 +60,7 @@ var retirementInvariants = append(slices.Clone(StageOwnInvariants), []Invariant{
 		"its start script may erase its data and add it again.", checkStopped},
 }...)
 
+// MayRetire decides whether the external member m may be removed from etcd now.
 func MayRetire(c model.Cluster, m model.Member) model.Refusal {
 	return CheckInvariants(retirementInvariants, c, m)
 }
@@ -104,6 +106,7 @@ func samePeerScheme(c model.Cluster, _ model.Member) string {
 	return ""
 }
 
+// NoAlarm says what to do about an alarm during a join, or returns "" if there is none.
 func NoAlarm(c model.Cluster, _ model.Member) string {
 	if len(c.Alarms) == 0 {
 		return ""
@@ -160,10 +163,12 @@ func MayStop(c model.Cluster, m model.Member) model.Refusal {
 	return CheckInvariants(stopInvariants, c, m)
 }
 
+// CheckCompatibility decides whether a member with the current spec may be added to the external cluster.
 func CheckCompatibility(c model.Cluster) model.Refusal {
 	return CheckInvariants(compatibilityInvariants, c, model.Member{})
 }
 
+// OursAreWhole says what the managed members lack to serve without the external ones, or returns "".
 func OursAreWhole(c model.Cluster, _ model.Member) string {
 	switch n := c.Count(IsDurableVoter); {
 	case n != c.Want || c.CountPresent() != c.Want:
@@ -181,6 +186,7 @@ func oursLead(c model.Cluster, _ model.Member) string {
 	return ""
 }
 
+// OthersAreHealthy names an unknown member, or an external voter other than m that is not healthy. Otherwise it returns "".
 func OthersAreHealthy(c model.Cluster, m model.Member) string {
 	if len(c.UnknownMembers) > 0 {
 		return "etcd lists an unknown member"

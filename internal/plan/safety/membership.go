@@ -274,6 +274,7 @@ func quorumAfterPromotion(c model.Cluster, _ model.Member) string {
 	return ""
 }
 
+// QuorumWithoutLearner says why the healthy voters would be no majority after a promotion, or returns "".
 func QuorumWithoutLearner(c model.Cluster, _ model.Member) string {
 	if n, healthy := c.Voters(), c.HealthyVoters(); healthy < n && healthy < quorum.Size(n+1) {
 		return fmt.Sprintf("%d of %d voters are healthy, and with one more a quorum would need %d", healthy, n, quorum.Size(n+1))

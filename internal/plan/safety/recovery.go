@@ -69,6 +69,7 @@ func StopObstacle(c model.Cluster) string {
 	return DescribeStopObstacle(c, "use "+c.Command("recover", "--yes"))
 }
 
+// DescribeStopObstacle is StopObstacle with other advice: howToAsk precedes the flag --node-off.
 func DescribeStopObstacle(c model.Cluster, howToAsk string) string {
 	for _, m := range c.Members {
 		isOff := m.NodeOff || slices.Contains(c.Recovery.NodesOff, m.Topology.Node)
