@@ -34,9 +34,10 @@ const (
 	volumeLogin  = "etcd-login"
 
 	pruneTimeout = time.Hour
-	// maxRecordedSpec keeps the task of an agent below the 128 KiB that Linux allows for one argument.
-	maxRecordedSpec = 64 << 10
 )
+
+// maxRecordedSpec keeps the task of an agent below the 128 KiB that Linux allows for one argument.
+const maxRecordedSpec = 64 << 10
 
 // archiverMemory is the minimum memory limit of an archiver, because one etcd response can have 64 MiB.
 var archiverMemory = resource.MustParse("384Mi")

@@ -19,8 +19,6 @@ import (
 // is the file that says whose data the volume holds. It normally lies beside the data directory; a member that was taken over from
 // another operator (an inherited member) may use DataRoot itself as its data directory.
 const (
-	DataRoot   = "/var/lib/etcd"
-	DataDir    = DataRoot + "/data"
 	MarkerPath = DataRoot + "/member.json"
 
 	// EtcdContainer is the name of the etcd container in a member's Pod.
@@ -41,6 +39,10 @@ const (
 
 	nonRootID = 65532 // user and group of the containers
 )
+
+const DataRoot = "/var/lib/etcd"
+
+const DataDir = DataRoot + "/data"
 
 // Grant is the permission of a Pod to start etcd on a volume without a marker.
 type Grant string

@@ -12,13 +12,15 @@ import (
 )
 
 const (
-	quotaFlag   = "--quota-backend-bytes="
-	maxWALsFlag = "--max-wals="
 	// shortWALFiles replaces etcd's default of five 64 MB WAL files on volumes below smallVolume. They would use the space that defragmenting
 	// a full database needs. etcd never purges a file that it needs for a restart.
 	shortWALFiles = 2
 	smallVolume   = 4 << 30
 )
+
+const maxWALsFlag = "--max-wals="
+
+const quotaFlag = "--quota-backend-bytes="
 
 // Quota returns the size of the database in bytes at which etcd refuses writes. If the options do not set it, half of
 // the volume remains free for the WAL and for snapshots. A user can raise a quota that is used up, but a full disk

@@ -26,17 +26,19 @@ import (
 //
 // A speculative successor lacks the first two. They find faults early for a successor that gets its data only after the members stop.
 const (
-	// SettingsContainer and DataContainer are the init containers with the two checks.
-	SettingsContainer = "check-settings"
-	DataContainer     = "check-data"
-
-	componentSuccessor = "successor"
-	volumeRecovery     = "recovery"
-	releaseFile        = "member"
+	volumeRecovery = "recovery"
+	releaseFile    = "member"
 
 	// sharedVolumeReserve must stay free on a volume with the data of two members: two WAL files of 64 MiB for each.
 	sharedVolumeReserve = 256 << 20
 )
+
+const DataContainer = "check-data"
+
+// SettingsContainer and DataContainer are the init containers with the two checks.
+const SettingsContainer = "check-settings"
+
+const componentSuccessor = "successor"
 
 // SuccessorPlan is stored in an annotation of the successor's Pod. The Pod exists first, and the EtcdMember is later created from the plan.
 type SuccessorPlan struct {

@@ -16,10 +16,11 @@ const (
 	tlsRoot       = "/etc/etcd/tls/"
 	clientTLSDir  = tlsRoot + "client"
 	peerTLSDir    = tlsRoot + "peer"
-	trustFile     = "ca.crt"
 	volumeClients = "client-tls"
 	volumePeers   = "peer-tls"
 )
+
+const trustFile = "ca.crt"
 
 // Plane is one of the two networks on which etcd listens: for clients, or for other members.
 type Plane string

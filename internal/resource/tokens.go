@@ -20,9 +20,10 @@ const (
 	signingKeyFile    = "key"
 	signingKeySum     = "sha256" // reveals an edit of the key
 
-	// defaultTokenLifetime is longer than etcd's five minutes, because a JWT expires even while it is in use.
-	defaultTokenLifetime = 24 * time.Hour
 )
+
+// defaultTokenLifetime is longer than etcd's five minutes, because a JWT expires even while it is in use.
+const defaultTokenLifetime = 24 * time.Hour
 
 // TokenKeyName returns the name of the Secret with the desired JWT signing key. It is empty if c uses simple tokens.
 func TokenKeyName(c *v1alpha2.EtcdCluster) string {

@@ -12,12 +12,13 @@ import (
 )
 
 const (
-	snapshotCountFlag = "--snapshot-count="
 	// minSnapshotCount limits the cost of Raft snapshots: each one needs several fsyncs.
 	minSnapshotCount = 100
 	// walOverhead is the size of three WAL files: the oldest and the newest, which are only partly used, and the preallocated one.
 	walOverhead = 3 * 64 << 20
 )
+
+const snapshotCountFlag = "--snapshot-count="
 
 // The defaults of etcd.
 const (
