@@ -21,8 +21,11 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/launcher"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
@@ -31,6 +34,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/memberdata"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // releasedData has what commit 652f8ed4 stored for the cluster prod/demo with "spec: {}". It must never be regenerated.
@@ -57,12 +61,12 @@ func TestReleasedDataOpens(t *testing.T) {
 func expectNoRestart(t *testing.T, objects client.Client) {
 	o := observe.Observer{
 		Cached: objects, APIReader: objects, Dialer: etcdfake.New(clock.RealClock{}).Dialer(), Now: time.Now,
-		ClientURL: func(m *v1alpha2.EtcdMember) string { return resource.ClientURLOf(m, false) },
+		ClientURL: func(m *v1alpha2.EtcdMember) string { return identity.ClientURLOf(m, false) },
 	}
 	s, c, err := o.ObserveLive(t.Context(), client.ObjectKey{Namespace: "prod", Name: "demo"})
 	kubetest.Must(t, err)
 	defer s.Close()
-	desired := resource.StartHash(resource.Template(s.Cluster))
+	desired := intent.StartHash(intent.Template(s.Cluster))
 	for _, m := range s.Members {
 		if running := m.Pod.Annotations[v1alpha2.AnnotationTemplate]; running != desired || resource.IsStale(m.Object, m.Pod) {
 			t.Errorf("%s runs with the settings %s, and would restart for %s", m.Object.Name, running, desired)
@@ -80,11 +84,11 @@ func expectNoRestart(t *testing.T, objects client.Client) {
 
 func openReleasedVolume(t *testing.T, root string, objects client.Client) {
 	m := kubetest.MustGet[v1alpha2.EtcdMember](t, objects, client.ObjectKey{Namespace: "prod", Name: releasedMember})
-	pvc := kubetest.MustGet[corev1.PersistentVolumeClaim](t, objects, client.ObjectKey{Namespace: "prod", Name: resource.PVCNameOf(m)})
-	dataDir := filepath.Join(root, resource.DirectoryOf(pvc))
+	pvc := kubetest.MustGet[corev1.PersistentVolumeClaim](t, objects, client.ObjectKey{Namespace: "prod", Name: identity.PVCNameOf(m)})
+	dataDir := filepath.Join(root, storage.DirectoryOf(pvc))
 	kubetest.Must(t, launcher.Launcher{
 		Marker: launcher.Marker{ClusterToken: m.Spec.ClusterToken, Member: m.Name, VolumeUID: string(pvc.UID)},
-		Volume: launcher.Volume{DataDir: dataDir, Marker: filepath.Join(root, filepath.Base(resource.MarkerPath))},
+		Volume: launcher.Volume{DataDir: dataDir, Marker: filepath.Join(root, filepath.Base(memberpod.MarkerPath))},
 		HasRun: true, StateDir: t.TempDir(),
 	}.Admit())
 	data, err := memberdata.Inspect(dataDir)

@@ -25,6 +25,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/operator/manager"
@@ -101,8 +103,15 @@ func parseDir(t *testing.T, dir string) (files []*ast.File) {
 // and the reasons that package plan uses. Each string there that is one capitalized word counts as a reason too.
 func (f formats) constants(t *testing.T) {
 	word := regexp.MustCompile(`^"[A-Z][A-Za-z]+"$`)
-	for _, dir := range []string{"../api/v1alpha2", "resource", "pki", "launcher", "snapshot/task", "controller/certificate"} {
-		for _, file := range parseDir(t, dir) {
+	sources := map[string][]*ast.File{}
+	for _, dir := range []string{"../api/v1alpha2", "pki", "launcher", "snapshot/task", "controller/certificate"} {
+		sources[dir] = parseDir(t, dir)
+	}
+	for _, dir := range []string{"identity", "intent", "storage", "memberpod", "resource"} { // they write the same objects
+		sources["resource"] = append(sources["resource"], parseDir(t, dir)...)
+	}
+	for dir, files := range sources {
+		for _, file := range files {
 			ast.Inspect(file, func(n ast.Node) bool {
 				spec, is := n.(*ast.ValueSpec)
 				for i := 0; is && i < len(spec.Values); i++ {
@@ -224,21 +233,21 @@ const sampleUID = "0b7b5c1e-4a53-4b0a-9f5e-2f1f3c4d5e6f"
 // names adds the names of objects. If a name changed, the operator would not find existing objects.
 func (f formats) names() {
 	for _, cluster := range []string{"db", strings.Repeat("x", 56)} {
-		member := resource.MemberName(cluster, sampleUID, 7)
+		member := identity.MemberName(cluster, sampleUID, 7)
 		object := &v1alpha2.EtcdMember{Spec: v1alpha2.EtcdMemberSpec{ClusterName: cluster}}
 		object.Namespace, object.Name = "prod", member
-		f.add("name", cluster, member, resource.PVCName(member), resource.HeadlessServiceName(cluster), resource.ConnectionName(cluster),
-			resource.OperatorRootName(cluster), resource.OperatorClientName(cluster), resource.IssuedClientName(cluster),
-			resource.PeerURL(member, cluster, "prod", true), resource.ClientURLOf(object, false),
-			resource.ClusterToken("prod", cluster, sampleUID), resource.SnapshotLabel(cluster+"-nightly-20261221-020000"))
-		for _, plane := range []resource.Plane{resource.ClientPlane, resource.PeerPlane} {
-			f.add("name", cluster, resource.LeafName(member, plane), resource.CASecretName(cluster, plane), resource.TrustName(cluster, plane, "h"))
+		f.add("name", cluster, member, identity.PVCName(member), identity.HeadlessServiceName(cluster), identity.ConnectionName(cluster),
+			identity.OperatorRootName(cluster), identity.OperatorClientName(cluster), identity.IssuedClientName(cluster),
+			identity.PeerURL(member, cluster, "prod", true), identity.ClientURLOf(object, false),
+			identity.ClusterToken("prod", cluster, sampleUID), resource.SnapshotLabel(cluster+"-nightly-20261221-020000"))
+		for _, plane := range []identity.Plane{identity.ClientPlane, identity.PeerPlane} {
+			f.add("name", cluster, identity.LeafName(member, plane), identity.CASecretName(cluster, plane), identity.TrustName(cluster, plane, "h"))
 		}
 		for _, kind := range []task.Kind{task.Save, task.Fetch, task.Delete, task.Verify} {
 			f.add("name", cluster, resource.AgentJobName(cluster+"-nightly", kind, 3, "again"))
 		}
 	}
-	for key, value := range resource.Labels("db", sampleUID, "member") {
+	for key, value := range identity.Labels("db", sampleUID, "member") {
 		f.add("label", key, value)
 	}
 }
@@ -260,10 +269,10 @@ func (f formats) hashes() {
 		"plain": {Version: "3.5.35", Storage: v1alpha2.StorageSpec{Size: apiresource.MustParse("1Gi")}}, "full": full,
 	} {
 		c := &v1alpha2.EtcdCluster{Namespace: "prod", Name: "db", UID: sampleUID, Spec: spec}
-		template := resource.Template(c)
+		template := intent.Template(c)
 		m := resource.Member(c, resource.MemberIntent{Ordinal: 1})
-		f.add("hash", name, resource.TemplateHash(template), resource.StartHash(template), resource.StartHash(resource.TemplateOf(m)),
-			resource.StartupCheckHash(c))
+		f.add("hash", name, intent.TemplateHash(template), intent.StartHash(template), intent.StartHash(intent.TemplateOf(m)),
+			intent.StartupCheckHash(c))
 	}
 }
 

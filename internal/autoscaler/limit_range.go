@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // +kubebuilder:rbac:groups="",resources=limitranges,verbs=list
@@ -23,13 +23,13 @@ func (f *Found) ReadLimitRanges(ctx context.Context, from client.Reader, c *v1al
 	if err := from.List(ctx, &list, client.InNamespace(c.Namespace)); err != nil && !apierrors.IsForbidden(err) {
 		return fmt.Errorf("list LimitRanges: %w", err)
 	}
-	spec := resource.WithDefaultRequests(c.Spec.Resources)
+	spec := intent.WithDefaultRequests(c.Spec.Resources)
 	for _, limitRange := range list.Items {
 		for _, item := range limitRange.Spec.Limits {
 			if item.Type != corev1.LimitTypeContainer && item.Type != corev1.LimitTypePod {
 				continue
 			}
-			for i, name := range resource.Resizable {
+			for i, name := range intent.Resizable {
 				least, most := admitted(item, name, spec, f.ScalesLimits)
 				f.LeastAdmitted[i] = max(f.LeastAdmitted[i], least)
 				f.MostAdmitted[i] = min(cmp.Or(f.MostAdmitted[i], most), cmp.Or(most, math.MaxInt64))
@@ -41,7 +41,7 @@ func (f *Found) ReadLimitRanges(ctx context.Context, from client.Reader, c *v1al
 
 // admitted returns the range of requests that item allows for one resource. 0 means no bound.
 func admitted(item corev1.LimitRangeItem, name corev1.ResourceName, spec corev1.ResourceRequirements, scales bool) (least, most int64) {
-	amount := func(list corev1.ResourceList) int64 { return resource.Amount(name, list[name]) }
+	amount := func(list corev1.ResourceList) int64 { return intent.Amount(name, list[name]) }
 	request := amount(spec.Requests)
 	limit := amount(spec.Limits)
 	if scales && limit > 0 && request > 0 { // the limit grows with the request, and reaches the maximum first

@@ -13,8 +13,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // object has the fields of a VerticalPodAutoscaler that the operator uses. encoding/json matches their names in any case.
@@ -60,7 +61,7 @@ func (a *amounts) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &list); err != nil {
 		return fmt.Errorf("read a list of resources: %w", err)
 	}
-	for i, name := range resource.Resizable {
+	for i, name := range intent.Resizable {
 		value := strings.Trim(string(list[name]), `"`)
 		if value == "" {
 			continue
@@ -72,9 +73,9 @@ func (a *amounts) UnmarshalJSON(text []byte) error {
 		if err != nil {
 			return fmt.Errorf("%q: %w", value, errBadAmount)
 		}
-		a[i] = resource.MaxAmount
-		if q.Cmp(resource.Quantity(name, resource.MaxAmount)) < 0 {
-			a[i] = resource.Amount(name, q)
+		a[i] = intent.MaxAmount
+		if q.Cmp(intent.Quantity(name, intent.MaxAmount)) < 0 {
+			a[i] = intent.Amount(name, q)
 		}
 	}
 	return nil
@@ -115,7 +116,7 @@ func (o *object) convert(c *v1alpha2.EtcdCluster) Found {
 func (o *object) policy() (policy containerPolicy) {
 	for _, p := range o.Spec.ResourcePolicy.ContainerPolicies {
 		switch p.ContainerName {
-		case resource.EtcdContainer:
+		case memberpod.EtcdContainer:
 			return p
 		case "*":
 			policy = p
@@ -126,10 +127,10 @@ func (o *object) policy() (policy containerPolicy) {
 
 func (o *object) recommendation(policy containerPolicy) (target, upperBound model.Amounts) {
 	if policy.ControlledResources == nil {
-		policy.ControlledResources = resource.Resizable
+		policy.ControlledResources = intent.Resizable
 	}
 	for _, r := range o.Status.Recommendation.ContainerRecommendations {
-		if r.ContainerName == resource.EtcdContainer {
+		if r.ContainerName == memberpod.EtcdContainer {
 			for _, i := range indexes(policy.ControlledResources) {
 				target[i] = r.Target[i]
 				upperBound[i] = r.UpperBound[i]
@@ -141,7 +142,7 @@ func (o *object) recommendation(policy containerPolicy) (target, upperBound mode
 
 // indexes returns the positions of the named resources in model.Amounts.
 func indexes(names []corev1.ResourceName) (all []int) {
-	for i, name := range resource.Resizable {
+	for i, name := range intent.Resizable {
 		if slices.Contains(names, name) {
 			all = append(all, i)
 		}

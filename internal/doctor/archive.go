@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -30,7 +30,7 @@ func findArchive(s *Subject, check archiveCheck) (*v1alpha2.EtcdSnapshotSchedule
 	for i := range s.Schedules {
 		schedule := &s.Schedules[i]
 		archiving := meta.FindStatusCondition(schedule.Status.Conditions, v1alpha2.ConditionArchiving)
-		if schedule.Spec.Continuous == nil || schedule.Spec.Suspend || archiving == nil || resource.IsStandby(s.Cluster) {
+		if schedule.Spec.Continuous == nil || schedule.Spec.Suspend || archiving == nil || intent.IsStandby(s.Cluster) {
 			continue
 		}
 		if finding := check(schedule, archiving); finding != "" {
@@ -75,7 +75,7 @@ func whyArchiveGrows(schedule *v1alpha2.EtcdSnapshotSchedule, archiving *metav1.
 
 // sourceNotArchived finds a manifest that would recreate the cluster empty, or with old data, after a disaster.
 func sourceNotArchived(s *Subject) string {
-	restore := resource.BootstrapOf(s.Cluster)
+	restore := intent.BootstrapOf(s.Cluster)
 	if restore == nil || !restore.OrEmpty || restore.Source == nil {
 		return ""
 	}

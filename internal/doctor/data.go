@@ -9,9 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan/space"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -32,7 +32,7 @@ func inMemory(s *Subject) string {
 }
 
 func noBackup(s *Subject) string {
-	if !s.SchedulesKnown || resource.IsStandby(s.Cluster) || inventory.RPOOf(s.Cluster, s.Now).IsKnown {
+	if !s.SchedulesKnown || intent.IsStandby(s.Cluster) || inventory.RPOOf(s.Cluster, s.Now).IsKnown {
 		return ""
 	}
 	finding := "there is neither a snapshot nor an active schedule"
@@ -121,11 +121,11 @@ func fragmented(s *Subject) string {
 }
 
 func noMemoryRequest(s *Subject) string {
-	set := resource.ResourcesOf(s.Cluster)
+	set := intent.ResourcesOf(s.Cluster)
 	if !set.Requests.Memory().IsZero() || !set.Limits.Memory().IsZero() {
 		return ""
 	}
-	set = resource.WithDefaultRequests(set)
+	set = intent.WithDefaultRequests(set)
 	if request := set.Requests.Memory(); !request.IsZero() {
 		return fmt.Sprintf("the members request only the default of %s of memory", request)
 	}
@@ -134,7 +134,7 @@ func noMemoryRequest(s *Subject) string {
 
 // databaseAboveMemory finds a database that the page cache cannot hold, or only while the node has memory to spare.
 func databaseAboveMemory(s *Subject) string {
-	set := resource.WithDefaultRequests(resource.ResourcesOf(s.Cluster))
+	set := intent.WithDefaultRequests(intent.ResourcesOf(s.Cluster))
 	for _, m := range s.PlannerInput.Members {
 		switch limit, request := set.Limits.Memory(), set.Requests.Memory(); {
 		case !limit.IsZero() && m.DBSize > limit.Value():

@@ -1,13 +1,13 @@
 package doctor
 
 import (
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // noFirstSnapshot finds a cluster with data whose schedule has not completed its first snapshot. As a warning, it would alert too often.
 func noFirstSnapshot(s *Subject) string {
-	canSave := s.PlannerInput.Want > 0 && !resource.IsStandby(s.Cluster) && !resource.IsJoining(s.Cluster)
+	canSave := s.PlannerInput.Want > 0 && !intent.IsStandby(s.Cluster) && !intent.IsJoining(s.Cluster)
 	isEmpty := s.Cluster.Status.HighestRevision == backup.EmptyRevision
 	if !canSave || isEmpty || s.Cluster.Status.LastSnapshot != nil || backupFailing(s) != "" {
 		return ""

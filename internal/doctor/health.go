@@ -15,6 +15,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
@@ -26,7 +29,7 @@ import (
 
 // isRunning reports whether the members were reached, and the cluster is neither paused nor a standby.
 func (s *Subject) isRunning() bool {
-	return s.State != nil && s.PlannerInput.Want > 0 && !resource.IsStandby(s.Cluster)
+	return s.State != nil && s.PlannerInput.Want > 0 && !intent.IsStandby(s.Cluster)
 }
 
 // unavailable finds a cluster that does not serve. Like each function in Checks, it returns a description of what it has found, or "".
@@ -214,7 +217,7 @@ func (s *Subject) crowded(kind string, domainOf func(node string) string) string
 }
 
 func operatorDisabled(s *Subject) string {
-	if resource.IsDisabled(s.Cluster) {
+	if intent.IsDisabled(s.Cluster) {
 		return "the operator changes nothing in this cluster, because an annotation disables it"
 	}
 	return ""
@@ -252,12 +255,12 @@ func memberQuotaUsage(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 	if c.Spec.Storage.Medium != v1alpha2.StorageMediumMemory {
 		needs["persistentvolumeclaims"] = one
 		needs["count/persistentvolumeclaims"] = one
-		needs["requests.storage"] = resource.NewVolumeSize(c)
+		needs["requests.storage"] = intent.NewVolumeSize(c)
 	}
 	member := resource.Member(c, resource.MemberIntent{})
 	var secrets int64
-	for _, plane := range []resource.Plane{resource.ClientPlane, resource.PeerPlane} {
-		if _, secured := resource.MemberTrust(member, plane); secured {
+	for _, plane := range []identity.Plane{identity.ClientPlane, identity.PeerPlane} {
+		if _, secured := intent.MemberTrust(member, plane); secured {
 			secrets++
 		}
 	}
@@ -292,7 +295,7 @@ func manyRestarts(s *Subject) string {
 			continue
 		}
 		for _, c := range m.Pod.Status.ContainerStatuses {
-			if crashes := resource.Crashes(m.Pod, c); crashes >= 5 {
+			if crashes := memberpod.Crashes(m.Pod, c); crashes >= 5 {
 				found = append(found, fmt.Sprintf("the container %s of %s has restarted %d times", c.Name, m.Object.Name, crashes))
 			}
 		}

@@ -11,9 +11,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/compaction"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const (
@@ -41,7 +41,7 @@ func noCompaction(s *Subject) string {
 }
 
 func (s *Subject) retention() compaction.Retention {
-	retention, _ := observe.RetentionOf(resource.OptionsOf(s.Cluster))
+	retention, _ := observe.RetentionOf(intent.OptionsOf(s.Cluster))
 	return retention
 }
 

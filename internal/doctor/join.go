@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -11,7 +12,7 @@ import (
 const OldServiceAstray = "OldServiceAstray"
 
 func joinOpen(s *Subject) string {
-	if !resource.IsJoining(s.Cluster) {
+	if !intent.IsJoining(s.Cluster) {
 		return ""
 	}
 	return fmt.Sprintf("the cluster joins a running etcd, in the stage %s", s.Cluster.Spec.Join.Stage)
@@ -19,7 +20,7 @@ func joinOpen(s *Subject) string {
 
 func externalMemberDown(s *Subject) string {
 	var down []string
-	for _, m := range resource.ListedExternalMembers(s.Cluster) {
+	for _, m := range intent.ListedExternalMembers(s.Cluster) {
 		if !m.Healthy {
 			down = append(down, m.Name)
 		}

@@ -8,7 +8,8 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // heapGrowth is how much memory etcd takes for each byte that it keeps: Go collects garbage when the heap has doubled.
@@ -21,10 +22,10 @@ func logNearVolume(s *Subject) string {
 	if s.State == nil || space.Volume == 0 || s.options().SnapshotCount != nil {
 		return ""
 	}
-	available := resource.WALSpace(space.Volume, space.Quota)
+	available := intent.WALSpace(space.Volume, space.Quota)
 	for _, m := range s.State.Members {
 		// Without any space for the WAL, the checks of the volume's size have the better advice.
-		if log := resource.LogLimitsOf(m.Pod); available > 0 && log.OnVolume*log.EntryBytes > available {
+		if log := memberpod.LogLimitsOf(m.Pod); available > 0 && log.OnVolume*log.EntryBytes > available {
 			return fmt.Sprintf("%s keeps up to %d writes in its WAL: together with a full database, they fill the volume if they "+
 				"average more than %d KiB", m.Object.Name, log.OnVolume, available/log.OnVolume>>10)
 		}
@@ -38,7 +39,7 @@ const maxRaftSnapshotRate = 3
 // frequentRaftSnapshots finds a default snapshotCount that slows writes. It advises a larger volume, because with a higher count alone,
 // large writes could fill the volumes of all members.
 func frequentRaftSnapshots(s *Subject) string {
-	options := ptr.Deref(resource.OptionsOf(s.Cluster), v1alpha2.EtcdOptions{})
+	options := ptr.Deref(intent.OptionsOf(s.Cluster), v1alpha2.EtcdOptions{})
 	if s.State == nil || options.SnapshotCount != nil || s.Cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		return ""
 	}
@@ -48,9 +49,9 @@ func frequentRaftSnapshots(s *Subject) string {
 		if m.Pod == nil || rate < maxRaftSnapshotRate {
 			continue
 		}
-		count := resource.LogLimitsOf(m.Pod).OnVolume
+		count := memberpod.LogLimitsOf(m.Pod).OnVolume
 		writesPerSecond := int64(rate * float64(count))
-		if volume, higher := resource.VolumeForSnapshotCount(resource.NewVolumeSize(s.Cluster), &options, writesPerSecond); higher > count {
+		if volume, higher := intent.VolumeForSnapshotCount(intent.NewVolumeSize(s.Cluster), &options, writesPerSecond); higher > count {
 			return fmt.Sprintf("writes wait for %.0f Raft snapshots a second on %s, because its default snapshotCount is %d; "+
 				"a volume of %s allows %d", rate, m.Object.Name, count, &volume, higher)
 		}
@@ -86,7 +87,7 @@ func (s *Subject) WriteSizeLimit() (average int64, message string) {
 		return 0, ""
 	}
 	for _, m := range s.State.Members {
-		if log := resource.LogLimitsOf(m.Pod); log.InMemory*log.EntryBytes > available {
+		if log := memberpod.LogLimitsOf(m.Pod); log.InMemory*log.EntryBytes > available {
 			entries = max(entries, log.InMemory)
 		}
 	}
@@ -107,7 +108,7 @@ func dataNearMemory(s *Subject) string {
 }
 
 func (s *Subject) memoryLimit() *apiresource.Quantity {
-	limits := resource.ResourcesOf(s.Cluster).Limits
+	limits := intent.ResourcesOf(s.Cluster).Limits
 	return limits.Memory()
 }
 

@@ -9,6 +9,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -41,7 +43,7 @@ func TestALongLogIsReportedUntilUsersChooseItsLength(t *testing.T) {
 func TestTheDefaultsFitEveryVolumeThatIsNotCalledSmall(t *testing.T) {
 	for size := int64(192 << 20); size < 40<<30; size += 64 << 20 {
 		s, volume := healthy(), *apiresource.NewQuantity(size, apiresource.BinarySI)
-		s.Cluster.Spec.Storage.Size, s.PlannerInput.Space = volume, model.Space{Volume: size, Quota: resource.Quota(nil, volume)}
+		s.Cluster.Spec.Storage.Size, s.PlannerInput.Space = volume, model.Space{Volume: size, Quota: intent.Quota(nil, volume)}
 		s.State.Members[0].Pod = resource.Pod(resource.Member(s.Cluster, resource.MemberIntent{}), resource.PodIntent{})
 		small, log := smallVolume(s), logNearVolume(s)
 		if size < 768<<20 && !strings.HasSuffix(small, "at least 768Mi") || size >= 768<<20 && small+log != "" {
@@ -54,11 +56,11 @@ func TestTheDefaultsFitEveryVolumeThatIsNotCalledSmall(t *testing.T) {
 func (s *Subject) writeOnVolume(size string, writesPerSecond int64) *Subject {
 	volume := apiresource.MustParse(size)
 	s.Cluster.Spec.Storage.Size = volume
-	s.PlannerInput.Space = model.Space{Volume: volume.Value(), Quota: resource.Quota(s.Cluster.Spec.Options, volume)}
+	s.PlannerInput.Space = model.Space{Volume: volume.Value(), Quota: intent.Quota(s.Cluster.Spec.Options, volume)}
 	pod := resource.Pod(resource.Member(s.Cluster, resource.MemberIntent{}), resource.PodIntent{})
 	s.State.Members[1].Pod = pod
 	s.measure(func(m *etcd.Measurements) {
-		m.RaftSnapshots = writesPerSecond * 86400 / resource.LogLimitsOf(pod).OnVolume
+		m.RaftSnapshots = writesPerSecond * 86400 / memberpod.LogLimitsOf(pod).OnVolume
 	})
 	return s
 }

@@ -2,7 +2,7 @@ package doctor
 
 import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 func (f *suspects) checkPatches(s *Subject) {
@@ -10,11 +10,11 @@ func (f *suspects) checkPatches(s *Subject) {
 	if p == nil {
 		return
 	}
-	if _, err := resource.PatchTimes(s.Cluster, s.Now); err != nil {
+	if _, err := intent.PatchTimes(s.Cluster, s.Now); err != nil {
 		f.addf("no patches are applied: %s", err)
 	}
 	f.checkCron("updateStrategy.patches.schedule", p.Schedule)
-	for _, skipped := range resource.SkippedPatches(s.Cluster) {
+	for _, skipped := range intent.SkippedPatches(s.Cluster) {
 		if version, _ := etcdversion.Parse(skipped); version.String() != skipped {
 			f.addf("%q in the annotation skip-patches has no effect (write MAJOR.MINOR.PATCH)", skipped)
 		}

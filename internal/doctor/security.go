@@ -11,8 +11,10 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // certificatesNotReady finds a problem with certificates that the operator cannot solve by itself. Like each function in Checks, it
@@ -81,7 +83,7 @@ func (s *Subject) planes() [2]plane {
 	} else if source != nil && source.CertManager != nil {
 		client.renewByCertManager(source.CertManager.CertManagerCertificates)
 	}
-	if source := resource.PeerTLSOf(s.Cluster); source != nil && source.Auto != nil {
+	if source := intent.PeerTLSOf(s.Cluster); source != nil && source.Auto != nil {
 		peer.renewAuto(source.Auto.AutoCertificates)
 	} else if source != nil && source.CertManager != nil {
 		peer.renewByCertManager(source.CertManager.CertManagerCertificates)
@@ -130,7 +132,7 @@ func (s *Subject) firstExpiry(what string, limit time.Duration, of func(plane) (
 }
 
 func plainClients(s *Subject) string {
-	switch wanted, _ := resource.WantsTLS(s.Cluster, resource.ClientPlane); {
+	switch wanted, _ := intent.WantsTLS(s.Cluster, identity.ClientPlane); {
 	case !wanted:
 		return "clients connect without TLS"
 	case s.Cluster.Spec.TLS.Client.AcceptPlaintext:
@@ -141,21 +143,21 @@ func plainClients(s *Subject) string {
 
 func plainPeers(s *Subject) string {
 	switch {
-	case !resource.HasPlaintextPeers(s.Cluster), s.PlannerInput.Want == 1:
+	case !intent.HasPlaintextPeers(s.Cluster), s.PlannerInput.Want == 1:
 		return ""
-	case resource.WantsPlaintextPeers(s.Cluster):
+	case intent.WantsPlaintextPeers(s.Cluster):
 		return "members connect to each other without TLS, because tls.plaintextPeers is set"
 	}
 	return "members connect to each other without TLS"
 }
 
 func noAuthentication(s *Subject) string {
-	startsWithAuth := resource.RootLoginOf(s.Cluster) != "" && !s.isAuthPending()
+	startsWithAuth := intent.RootLoginOf(s.Cluster) != "" && !s.isAuthPending()
 	if s.Cluster.Status.AuthEnabled || startsWithAuth {
 		return ""
 	}
-	_, mutual := resource.WantsTLS(s.Cluster, resource.ClientPlane)
-	openMembers := s.membersWhosePod(resource.AcceptsPlainClients) + s.membersWhosePod(resource.AsksForNoClientCertificate)
+	_, mutual := intent.WantsTLS(s.Cluster, identity.ClientPlane)
+	openMembers := s.membersWhosePod(memberpod.AcceptsPlainClients) + s.membersWhosePod(memberpod.AsksForNoClientCertificate)
 	if mutual && !s.Cluster.Spec.TLS.Client.AcceptPlaintext && openMembers == "" {
 		return ""
 	}
@@ -164,7 +166,7 @@ func noAuthentication(s *Subject) string {
 
 // isAuthPending reports whether etcd had authentication off when the operator last checked, although the spec enables it.
 func (s *Subject) isAuthPending() bool {
-	return resource.RootLoginOf(s.Cluster) != "" && s.Cluster.Status.ClusterID != "" && !s.Cluster.Status.AuthEnabled
+	return intent.RootLoginOf(s.Cluster) != "" && s.Cluster.Status.ClusterID != "" && !s.Cluster.Status.AuthEnabled
 }
 
 // protectionPending compares the protections of the spec with the flags that etcd runs with, and with the state of its authentication.
@@ -173,16 +175,16 @@ func protectionPending(s *Subject) string {
 	if s.isAuthPending() {
 		open = append(open, "authentication is off")
 	}
-	clients, mutual := resource.WantsTLS(s.Cluster, resource.ClientPlane)
-	peers, _ := resource.WantsTLS(s.Cluster, resource.PeerPlane)
+	clients, mutual := intent.WantsTLS(s.Cluster, identity.ClientPlane)
+	peers, _ := intent.WantsTLS(s.Cluster, identity.PeerPlane)
 	for _, p := range []struct {
 		wanted bool
 		lacks  func(*corev1.Pod) bool
 		text   string
 	}{
-		{clients && !s.Cluster.Spec.TLS.Client.AcceptPlaintext, resource.AcceptsPlainClients, "clients need no TLS at "},
-		{mutual, resource.AsksForNoClientCertificate, "clients need no certificate at "},
-		{peers, resource.AcceptsAnyPeer, "peers need no certificate at "},
+		{clients && !s.Cluster.Spec.TLS.Client.AcceptPlaintext, memberpod.AcceptsPlainClients, "clients need no TLS at "},
+		{mutual, memberpod.AsksForNoClientCertificate, "clients need no certificate at "},
+		{peers, memberpod.AcceptsAnyPeer, "peers need no certificate at "},
 	} {
 		if names := s.membersWhosePod(p.lacks); p.wanted && names != "" {
 			open = append(open, p.text+names)

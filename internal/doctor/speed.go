@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // maxClockDifference allows for imprecision: members report their time in whole seconds, and not at the same moment.
@@ -34,7 +34,7 @@ func (s *Subject) measuredVoters() (voters []measuredMember) {
 }
 
 func (s *Subject) recommended() fitness.Delays {
-	heartbeat, _ := resource.Timers(s.Cluster.Spec.Options)
+	heartbeat, _ := intent.Timers(s.Cluster.Spec.Options)
 	return fitness.Settings{Heartbeat: heartbeat}.Recommended()
 }
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func standbyBehind(s *Subject) string {
@@ -22,9 +22,9 @@ func standbyBehind(s *Subject) string {
 func standbyUnfit(s *Subject) string { return bootstrap.StandbyUnfitReason(s.PlannerInput.Standby) }
 
 func twoPrimaries(s *Subject) string {
-	return resource.MessageWith(s.Cluster, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns)
+	return intent.MessageWith(s.Cluster, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns)
 }
 
 func accessKept(s *Subject) string {
-	return resource.MessageWith(s.Cluster, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept)
+	return intent.MessageWith(s.Cluster, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept)
 }

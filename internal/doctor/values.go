@@ -14,8 +14,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/timetable"
 )
 
@@ -31,7 +32,7 @@ const (
 // suspiciousValue finds values that are valid, but probably mean something else than their author thinks.
 func suspiciousValue(s *Subject) string {
 	var found suspects
-	if o := resource.OptionsOf(s.Cluster); o != nil {
+	if o := intent.OptionsOf(s.Cluster); o != nil {
 		found.checkRetention(o)
 		found.checkCounts(o, s.needsShortWAL())
 		found.checkKeepAlive(o)
@@ -75,7 +76,7 @@ func (f *suspects) checkRetention(o *v1alpha2.EtcdOptions) {
 func (s *Subject) needsShortWAL() bool {
 	space := s.PlannerInput.Space
 	return space.Volume > 0 && s.membersWhosePod(func(pod *corev1.Pod) bool {
-		return minLikelySnapshotCount*resource.LogLimitsOf(pod).EntryBytes > resource.WALSpace(space.Volume, space.Quota)
+		return minLikelySnapshotCount*memberpod.LogLimitsOf(pod).EntryBytes > intent.WALSpace(space.Volume, space.Quota)
 	}) != ""
 }
 

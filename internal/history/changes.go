@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // followReplacements keeps one entry for each member, so that a move that is tried every few minutes does not displace the others.
@@ -57,26 +57,26 @@ func (l *log) followRollout(c *v1alpha2.EtcdCluster) {
 	if st.Template == nil || (rollout == nil && !isRolling) {
 		return
 	}
-	wanted := resource.Template(c)
-	hash := resource.TemplateHash(wanted)
-	switch failed := resource.FailedRollout(c); {
+	wanted := intent.Template(c)
+	hash := intent.TemplateHash(wanted)
+	switch failed := intent.FailedRollout(c); {
 	case failed != nil:
 		l.end(rollout, fmt.Sprintf("failed on %s, and is rolled back: %s", failed.Member, failed.Reason))
 	case rollout == nil:
 		if changes := describeChanges(*st.Template, wanted); changes != "" {
 			l.begin(v1alpha2.HistoryRollout, hash, l.now, changes)
 		}
-	case rollout.ID != hash && resource.HasFailedPatch(c):
+	case rollout.ID != hash && intent.HasFailedPatch(c):
 		l.end(rollout, "failed, and is rolled back: "+st.Patches.Message)
 	case rollout.ID != hash:
 		l.end(rollout, "the spec has changed again")
-	case hash == resource.TemplateHash(*st.Template):
+	case hash == intent.TemplateHash(*st.Template):
 		l.end(rollout, "all members are updated")
 	}
 }
 
 func describeChanges(from, to v1alpha2.MemberTemplate) string {
-	names := resource.ChangedFields(from, to)
+	names := intent.ChangedFields(from, to)
 	if i := slices.Index(names, "version"); i >= 0 {
 		names[i] = "etcd " + from.Version + " to " + to.Version
 	}

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // followRecovery follows a recovery or a restore in place. It ignores an old one that ended before the cluster had a history.
@@ -58,7 +58,7 @@ func (l *log) followFirstRestore(c *v1alpha2.EtcdCluster) {
 	const id = "bootstrap"
 	st := &c.Status
 	e := l.find(v1alpha2.HistoryRestore, withID(id))
-	isNew := st.Template == nil && st.Recovery == nil && resource.BootstrapOf(c) != nil && !resource.IsStandby(c)
+	isNew := st.Template == nil && st.Recovery == nil && intent.BootstrapOf(c) != nil && !intent.IsStandby(c)
 	if e == nil && isNew {
 		e = l.begin(v1alpha2.HistoryRestore, id, l.now, "the cluster starts from spec.bootstrap")
 	}

@@ -13,9 +13,10 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // Marks say which members' data can be trusted, by the names of the members. Every choice of data to copy reads them.
@@ -25,7 +26,7 @@ type Marks map[string]copies.Mark
 func MarksOf(c *v1alpha2.EtcdCluster, all []v1alpha2.EtcdMember) Marks {
 	var members []Member
 	for i := range all {
-		if owner := resource.ClusterUID(&all[i]); owner == c.UID || owner == "" {
+		if owner := identity.ClusterUID(&all[i]); owner == c.UID || owner == "" {
 			members = append(members, Member{Object: &all[i]})
 		}
 	}
@@ -68,7 +69,7 @@ func memberID(m Member) uint64 {
 // recordedMark prefers the record on the PVC if that speaks against the data: the EtcdMember may have been created again.
 func recordedMark(m Member) copies.Mark {
 	if m.PVC != nil {
-		if r := resource.DataRecordOf(m.PVC); !r.IsRestored() && !MarkOf(r).IsSound() {
+		if r := storage.DataRecordOf(m.PVC); !r.IsRestored() && !MarkOf(r).IsSound() {
 			return MarkOf(r)
 		}
 	}
@@ -76,16 +77,16 @@ func recordedMark(m Member) copies.Mark {
 }
 
 // RecordedMark returns the mark that is recorded on a PVC, an EtcdMember or an EtcdSnapshot.
-func RecordedMark(o metav1.Object) copies.Mark { return MarkOf(resource.DataRecordOf(o)) }
+func RecordedMark(o metav1.Object) copies.Mark { return MarkOf(storage.DataRecordOf(o)) }
 
 // MarkOf returns the mark in a record.
-func MarkOf(r resource.DataRecord) copies.Mark {
+func MarkOf(r storage.DataRecord) copies.Mark {
 	return copies.Mark{Trust: copies.Trust(r.Trust), Group: r.Group}
 }
 
 // RecordOf returns the record for a mark.
-func RecordOf(m copies.Mark) resource.DataRecord {
-	return resource.DataRecord{Trust: v1alpha2.DataTrust(m.Trust), Group: m.Group}
+func RecordOf(m copies.Mark) storage.DataRecord {
+	return storage.DataRecord{Trust: v1alpha2.DataTrust(m.Trust), Group: m.Group}
 }
 
 // BestOf returns the members whose data is sound. If there is none, backups go on from any member, and get its mark.

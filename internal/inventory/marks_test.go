@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 var agreedAt = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
@@ -19,7 +19,7 @@ func snapshotOf(member string, afterAgreement time.Duration, recorded copies.Tru
 	o.Spec.Destination.S3 = &v1alpha2.S3Location{Bucket: "etcd", Key: "demo"}
 	o.Status.CompletedAt = &metav1.Time{Time: agreedAt.Add(afterAgreement)}
 	o.Status.Artifact = &v1alpha2.SnapshotArtifact{ClusterID: "1", Member: member}
-	resource.SetDataRecord(o, RecordOf(copies.Mark{Trust: recorded}))
+	storage.SetDataRecord(o, RecordOf(copies.Mark{Trust: recorded}))
 	return o
 }
 
@@ -49,7 +49,7 @@ func TestSnapshotSharesTheFateOfItsMember(t *testing.T) {
 func TestSnapshotOfADisputeStaysMarkedOnceAllVotersAgree(t *testing.T) {
 	o := snapshotOf("repaired", -time.Hour, "")
 	want := copies.Mark{Trust: copies.Disputed, Group: "repaired"}
-	resource.SetDataRecord(o, RecordOf(want))
+	storage.SetDataRecord(o, RecordOf(want))
 	for verdict, member := range map[v1alpha2.ConsistencyVerdict]copies.Trust{
 		v1alpha2.ConsistencyAgreed: copies.Trusted, v1alpha2.ConsistencyDiverged: copies.Trusted,
 		v1alpha2.ConsistencyUnclear: copies.Disputed,
@@ -95,7 +95,7 @@ func TestRunningSnapshotIsMarkedInADispute(t *testing.T) {
 
 func TestMemberWithoutAnOwnerKeepsItsMark(t *testing.T) {
 	m := v1alpha2.EtcdMember{Name: "wrong"}
-	resource.SetDataRecord(&m, RecordOf(copies.Mark{Trust: copies.Outvoted}))
+	storage.SetDataRecord(&m, RecordOf(copies.Mark{Trust: copies.Outvoted}))
 	c := &v1alpha2.EtcdCluster{UID: "1"}
 	if got := MarksOf(c, []v1alpha2.EtcdMember{m})["wrong"]; !got.IsWrong() {
 		t.Errorf("got %+v", got)

@@ -9,7 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/timetable"
 )
 
@@ -40,7 +40,7 @@ func RPOOf(c *v1alpha2.EtcdCluster, now time.Time) (r RPO) {
 	if b.RestorableUntil != nil {
 		r.Age = max(now.Sub(b.RestorableUntil.Time), 0)
 	}
-	if ptr.Deref(c.Spec.Replicas, 1) > 0 && !resource.IsStandby(c) {
+	if ptr.Deref(c.Spec.Replicas, 1) > 0 && !intent.IsStandby(c) {
 		r.Promised = cmp.Or(time.Duration(b.PromisedSeconds)*time.Second, unscheduledPromise)
 	}
 	return r
@@ -49,7 +49,7 @@ func RPOOf(c *v1alpha2.EtcdCluster, now time.Time) (r RPO) {
 // IsBackupOf reports whether a snapshot is complete, sound, available, not being deleted, and not of a previous cluster with this name.
 func IsBackupOf(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	return s.Spec.ClusterRef.Name == c.Name && s.Status.Phase == v1alpha2.SnapshotComplete && s.DeletionTimestamp.IsZero() &&
-		resource.IsAncestor(c, s) && RecordedMark(s).IsSound() && Unavailable(s).Reason == ""
+		intent.IsAncestor(c, s) && RecordedMark(s).IsSound() && Unavailable(s).Reason == ""
 }
 
 // PointOf returns the time up to which a snapshot has all writes: when its save began. It is zero for a snapshot that is no backup
@@ -75,7 +75,7 @@ func BackupOf(
 		end, follows := archiveEnd(c, &schedules[i])
 		newest = later(newest, end)
 		if follows {
-			period = shorter(period, resource.ArchivePeriod(&schedules[i]))
+			period = shorter(period, intent.ArchivePeriod(&schedules[i]))
 		}
 	}
 	for i := range schedules {
@@ -112,7 +112,7 @@ func archiveEnd(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshotSchedule) (end 
 // promiseOf returns how old a point may get before the schedule has to have a newer one. It is 0 if the schedule never runs.
 func promiseOf(s *v1alpha2.EtcdSnapshotSchedule, point time.Time) time.Duration {
 	if s.Spec.Continuous != nil {
-		return resource.ArchivePeriod(s) + archiveAllowance
+		return intent.ArchivePeriod(s) + archiveAllowance
 	}
 	next, err := timetable.Parse(s.Spec.Schedule, s.Spec.TimeZone, s.CreationTimestamp.Time)
 	if err != nil {

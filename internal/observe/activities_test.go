@@ -17,15 +17,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // An annotation of a member names an EtcdDefrag, but the CustomResourceDefinition was deleted, and the operator has restarted since.
 func TestClusterIsObservedWithoutTheKindEtcdDefrag(t *testing.T) {
 	cluster := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c", UID: "u"}
-	member := &v1alpha2.EtcdMember{Namespace: "n", Name: "c-1", Labels: resource.Labels("c", "u", "member"),
+	member := &v1alpha2.EtcdMember{Namespace: "n", Name: "c-1", Labels: identity.Labels("c", "u", "member"),
 		Annotations: map[string]string{v1alpha2.AnnotationDefrag: "tidy/uid"}}
 	reader := kubetest.NewClientBuilder().WithObjects(cluster, member).WithInterceptorFuncs(interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
@@ -59,7 +59,7 @@ func TestClusterIsObservedWithoutTheRightToReadEtcdDefrags(t *testing.T) {
 	defer cancel()
 	go func() { _ = cached.Start(ctx) }()
 	cluster := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c", UID: "u"}
-	member := &v1alpha2.EtcdMember{Namespace: "n", Name: "c-1", Labels: resource.Labels("c", "u", "member"),
+	member := &v1alpha2.EtcdMember{Namespace: "n", Name: "c-1", Labels: identity.Labels("c", "u", "member"),
 		Annotations: map[string]string{v1alpha2.AnnotationDefrag: "tidy/uid"}}
 	store := kubetest.NewClient(cluster, member)
 	reader := func(defrags client.Reader) client.Reader {

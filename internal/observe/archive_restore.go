@@ -10,11 +10,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // addArchive adds an archive with a restore target to the recovery sources. The name includes the host only if another store has the same
@@ -71,7 +73,7 @@ func (ro *RecoveryObserver) addLatestPoint(at v1alpha2.SnapshotLocation, reporte
 			continue
 		}
 		source.Mark = ro.marks.OfSnapshot(ro.cluster, o) // a restore begins with the newest base
-		if data := resource.SnapshotData(ro.cluster, o); data.Revision > source.Revision {
+		if data := storage.SnapshotData(ro.cluster, o); data.Revision > source.Revision {
 			source.Revision = data.Revision
 			source.CurrentAt = LossBoundOf(&data).CurrentAt
 		}
@@ -93,7 +95,7 @@ func avoidBadBases(ctx context.Context, from client.Reader, namespace string, r 
 
 // isUsableBaseSnapshot reports whether the cluster could be restored by replaying an archive on top of o.
 func (ro *RecoveryObserver) isUsableBaseSnapshot(o *v1alpha2.EtcdSnapshot) bool {
-	isInArchive := resource.IsBaseSnapshot(o) && task.InBucket(o.Spec.Destination)
+	isInArchive := intent.IsBaseSnapshot(o) && task.InBucket(o.Spec.Destination)
 	return isInArchive && isRestorable(ro.cluster, o) && SnapshotObstacle(ro.cluster, o) == ""
 }
 
@@ -108,7 +110,7 @@ func FetchedLineage(pod *corev1.Pod) (point *v1alpha2.ArchivePoint, ancestors []
 	if pod == nil {
 		return nil, nil
 	}
-	report := task.ParseReport(kube.ResultOf(pod, resource.FetchContainer).Exit.Message)
+	report := task.ParseReport(kube.ResultOf(pod, memberpod.FetchContainer).Exit.Message)
 	return report.Point, report.Ancestors
 }
 
@@ -129,7 +131,7 @@ func (s *State) UnencryptedDataNotice() string {
 		if m.Pod == nil || isRemoved(m.Object) {
 			continue
 		}
-		if report := task.ParseReport(kube.ResultOf(m.Pod, resource.FetchContainer).Exit.Message); report.Succeeded {
+		if report := task.ParseReport(kube.ResultOf(m.Pod, memberpod.FetchContainer).Exit.Message); report.Succeeded {
 			return report.Message
 		}
 	}
@@ -138,7 +140,7 @@ func (s *State) UnencryptedDataNotice() string {
 
 // queryFetch returns the state of the fetch container of pod. It is empty if the container does not respond.
 func (o *Observer) queryFetch(ctx context.Context, pod *corev1.Pod) task.FetchState {
-	if o.ReadFetch == nil || pod == nil || pod.Status.PodIP == "" || kube.ResultOf(pod, resource.FetchContainer).State != kube.Running {
+	if o.ReadFetch == nil || pod == nil || pod.Status.PodIP == "" || kube.ResultOf(pod, memberpod.FetchContainer).State != kube.Running {
 		return task.FetchState{}
 	}
 	state, _ := o.ReadFetch(ctx, pod.Status.PodIP)

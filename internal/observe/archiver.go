@@ -9,13 +9,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // readArchivePods reads the Pods of continuous backups, but only while a step may have to wait for them.
 func (s *State) readArchivePods(ctx context.Context, from client.Reader) error {
-	if resource.SyncRequest(s.Cluster) == "" && !slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Object.Spec.Dormant }) {
+	if intent.SyncRequest(s.Cluster) == "" && !slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Object.Spec.Dormant }) {
 		return nil
 	}
 	return s.listArchivePods(ctx, from)
@@ -31,11 +33,11 @@ func (s *State) listArchivePods(ctx context.Context, from client.Reader) error {
 // buildArchiving reads the annotations that the archive controller has put on the archiver Pods. See resource.ArchiveNotes for Sealed and
 // Synced.
 func (s *State) buildArchiving(now time.Time) (a model.Archiving) {
-	request := resource.SyncRequest(s.Cluster)
+	request := intent.SyncRequest(s.Cluster)
 	for i := range s.archivePods {
 		switch pod := &s.archivePods[i]; {
 		case resource.IsFinalRevisionPod(pod):
-			a.Sealed = a.Sealed || !resource.HasEnded(pod)
+			a.Sealed = a.Sealed || !memberpod.HasEnded(pod)
 		case isRunningArchiver(pod):
 			notes := resource.NotesOf(pod)
 			a.Sealed = a.Sealed || notes.Sealed

@@ -10,9 +10,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // A new EtcdCluster may replace one that had data, for example after a Velero restore of its namespace. Starting empty would look like
@@ -22,8 +24,8 @@ import (
 // readPreviousSchedules reads the backup schedules if a previous cluster of this name may have had data. The planner only uses them to
 // suggest an archive to restore from, so a missing RBAC permission is ignored.
 func (s *State) readPreviousSchedules(ctx context.Context, from client.Reader) error {
-	hasPredecessor := resource.IsCopiedCluster(s.Cluster) || len(s.CopiedVolumes)+len(s.RetainedVolumes) > 0
-	if resource.HasBootstrapStarted(s.Cluster) || !hasPredecessor {
+	hasPredecessor := identity.IsCopiedCluster(s.Cluster) || len(s.CopiedVolumes)+len(s.RetainedVolumes) > 0
+	if intent.HasBootstrapStarted(s.Cluster) || !hasPredecessor {
 		return nil
 	}
 	if err := s.ReadSnapshots(ctx, from); !apierrors.IsForbidden(err) {
@@ -37,29 +39,29 @@ func (s *State) buildOrigin() model.PreviousClusterSigns {
 	c := s.Cluster
 	o := model.PreviousClusterSigns{
 		Namespace: c.Namespace, Name: c.Name, UID: string(c.UID),
-		Copied: resource.IsCopiedCluster(c), RetainedVolumes: s.RetainedVolumeNames(), ChosenVolumes: s.chosenVolumes(),
+		Copied: identity.IsCopiedCluster(c), RetainedVolumes: s.RetainedVolumeNames(), ChosenVolumes: s.chosenVolumes(),
 		Choice: c.Annotations[v1alpha2.AnnotationStartWith], Bootstrap: bootstrapKind(c),
 	}
-	if chosen := resource.InitialDataOf(c); chosen != nil { // normalize the choice: it may be JSON, or be recorded only in the status
+	if chosen := intent.InitialDataOf(c); chosen != nil { // normalize the choice: it may be JSON, or be recorded only in the status
 		o.Choice = model.InitialDataChoice(o.UID, chosen.Restore != nil)
 	}
-	if resource.HasBootstrapStarted(c) {
+	if intent.HasBootstrapStarted(c) {
 		o.RestoredVolumes = s.restoredVolumes()
 		if restored := c.Status.RestoredVolumes; restored != nil {
 			o.ChosenVolumes = s.retainedAmong(restored.Names)
 		}
 		return o
 	}
-	for _, v := range resource.GroupByCluster(s.RetainedVolumes) {
+	for _, v := range storage.GroupByCluster(s.RetainedVolumes) {
 		o.PreviousClusters = append(o.PreviousClusters, model.PreviousCluster{
 			Created: v.Created.UTC().Format(time.RFC3339), Volumes: v.Newest, OfLastMembers: v.OfLastMembers,
 		})
 	}
-	if _, err := resource.ParseInitialData(c); err != nil {
+	if _, err := intent.ParseInitialData(c); err != nil {
 		o.ChoiceError = err.Error()
 	}
 	for _, object := range s.Objects {
-		o.HasOwnerlessObjects = o.HasOwnerlessObjects || resource.IsPreviousOrphan(object, c.Name, c.UID)
+		o.HasOwnerlessObjects = o.HasOwnerlessObjects || identity.IsPreviousOrphan(object, c.Name, c.UID)
 	}
 	for _, schedule := range s.schedules {
 		if schedule.Spec.Continuous == nil {
@@ -95,7 +97,7 @@ func (s *State) VolumesOfCopiedCluster(source string) []string {
 }
 
 // chosenVolumes returns the retained PVCs that are the initial data of the cluster.
-func (s *State) chosenVolumes() []string { return s.retainedAmong(resource.ChosenVolumes(s.Cluster)) }
+func (s *State) chosenVolumes() []string { return s.retainedAmong(intent.ChosenVolumes(s.Cluster)) }
 
 func (s *State) retainedAmong(names []string) []string {
 	return slices.DeleteFunc(s.RetainedVolumeNames(), func(name string) bool { return !slices.Contains(names, name) })
@@ -114,7 +116,7 @@ func (s *State) restoredVolumes() []string {
 
 // bootstrapKind classifies spec.bootstrap: none, a standby, the latest point of an archive, or fixed data such as one snapshot.
 func bootstrapKind(c *v1alpha2.EtcdCluster) model.BootstrapKind {
-	switch from := resource.BootstrapOf(c); {
+	switch from := intent.BootstrapOf(c); {
 	case from == nil:
 		return model.BootstrapNothing
 	case c.Spec.Standby:

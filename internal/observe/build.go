@@ -13,6 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -31,7 +33,7 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 		Want:             desiredReplicas(s.Cluster),
 		SizeBeforePause:  cmp.Or(int(s.Cluster.Status.LastReplicas), len(s.Members)),
 		InMemory:         s.Cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory,
-		Disabled:         resource.IsDisabled(s.Cluster),
+		Disabled:         intent.IsDisabled(s.Cluster),
 		InitialMembers:   s.Cluster.Status.InitialMembers,
 		ClusterID:        ParseID(s.Cluster.Status.ClusterID),
 		HasMemberList:    s.MemberList != nil,
@@ -98,8 +100,8 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 func (s *State) setReported(c *plan.Facts, now time.Time) {
 	conditions := s.Cluster.Status.Conditions
 	c.HasRolloutSlot = meta.IsStatusConditionTrue(conditions, v1alpha2.ConditionRollingOut)
-	c.WasQueued = resource.MessageWith(s.Cluster, v1alpha2.ConditionProgressing, reasons.AwaitingTurn) != ""
-	c.LacksCertManager = resource.MessageWith(s.Cluster, v1alpha2.ConditionTLSReady, reasons.CertManagerNotInstalled) != ""
+	c.WasQueued = intent.MessageWith(s.Cluster, v1alpha2.ConditionProgressing, reasons.AwaitingTurn) != ""
+	c.LacksCertManager = intent.MessageWith(s.Cluster, v1alpha2.ConditionTLSReady, reasons.CertManagerNotInstalled) != ""
 	if request := meta.FindStatusCondition(conditions, v1alpha2.ConditionComparisonRequested); request != nil {
 		c.Consistency.Requested = true
 		c.Consistency.RequestedAgo = timeSince(request.LastTransitionTime.Time, now)
@@ -190,7 +192,7 @@ func progressDeadline(c *v1alpha2.EtcdCluster) time.Duration {
 
 // InitialCluster formats etcd's member list as --initial-cluster for a joining member.
 func (s *State) InitialCluster() string {
-	var peers []resource.Peer
+	var peers []identity.Peer
 	for _, e := range s.MemberList.Members {
 		name := peerName(s.Cluster, s.MemberList, e)
 		for _, m := range s.membersAndSpares() {
@@ -199,16 +201,16 @@ func (s *State) InitialCluster() string {
 			}
 		}
 		for _, url := range e.PeerURLs {
-			peers = append(peers, resource.Peer{Name: name, URL: url})
+			peers = append(peers, identity.Peer{Name: name, URL: url})
 		}
 	}
-	return resource.InitialCluster(peers...)
+	return identity.InitialCluster(peers...)
 }
 
 // NextPeerURL returns the peer URL for the next start of m. That is the URL that the spec asks for once etcd's member list has
 // it, and the URL in the EtcdMember until then.
 func NextPeerURL(cluster *v1alpha2.EtcdCluster, m *Member) string {
-	wanted := resource.DesiredPeerURLOf(cluster, m.Object)
+	wanted := intent.DesiredPeerURLOf(cluster, m.Object)
 	if m.Entry != nil && slices.Equal(m.Entry.PeerURLs, []string{wanted}) {
 		return wanted
 	}
@@ -228,7 +230,7 @@ func (s *State) unknownMembers() (out []model.UnknownMember) {
 		name := s.memberWithPeerURL(url)
 		out = append(out, model.UnknownMember{
 			ID: e.ID, Name: e.Name, PeerURL: url, Member: name, Learner: e.Learner, Remains: s.hasPodOrPVC(name),
-			External: resource.IsJoinGivenUp(s.Cluster) && externalRecord(s.Cluster, e).PeerURL != "",
+			External: intent.IsJoinGivenUp(s.Cluster) && externalRecord(s.Cluster, e).PeerURL != "",
 		})
 	}
 	return out
@@ -251,8 +253,8 @@ func (s *State) hasMembersIn(domain string) bool {
 	isOf := func(service string) bool {
 		return domain == fmt.Sprintf("%s.%s.svc:2380", service, s.Cluster.Namespace)
 	}
-	return isOf(resource.HeadlessServiceOf(s.Cluster)) ||
-		slices.ContainsFunc(s.Members, func(m *Member) bool { return strings.HasSuffix(resource.PeerURLOf(m.Object), "."+domain) }) ||
+	return isOf(identity.HeadlessServiceOf(s.Cluster)) ||
+		slices.ContainsFunc(s.Members, func(m *Member) bool { return strings.HasSuffix(intent.PeerURLOf(m.Object), "."+domain) }) ||
 		slices.ContainsFunc(s.Orphans, func(c *corev1.PersistentVolumeClaim) bool {
 			return isOf(c.Annotations[v1alpha2.AnnotationHeadlessService])
 		})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -297,7 +298,7 @@ func TestARevertedServiceNamesTheFieldAndTheWayToChangeIt(t *testing.T) {
 func TestTranslatedOptionsThatAMemberHasNeedNoStartupCheck(t *testing.T) {
 	s := healthyState()
 	s.Cluster.Spec.Version = "3.7.5"
-	s.Cluster.Status.Template = new(resource.Template(s.Cluster))
+	s.Cluster.Status.Template = new(intent.Template(s.Cluster))
 	s.Cluster.Spec.ExtraArgs = map[string]string{"log-level": "debug"}
 	s.Members[0].Object.Spec = resource.Member(s.Cluster, resource.MemberIntent{Ordinal: 1}).Spec
 	if s.Rollout(model.RolloutChoice{}).needsStartupCheck() {

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -19,7 +20,7 @@ func (s *State) buildClients(m *Member, now time.Time) (c model.ClientTraffic) {
 		c.OutOfService = service != nil && m.Pod != nil && !resource.Selects(service, m.Pod)
 	}
 	if freed := m.Object.Spec.ClientsFreed; freed != nil {
-		c.IsLastRestart = resource.RestartsOnlyForClients(m.Object)
+		c.IsLastRestart = intent.RestartsOnlyForClients(m.Object)
 		c.StuckRestarts = int(freed.Times)
 		c.SinceDisconnect = timeSince(freed.Time.Time, now)
 	}

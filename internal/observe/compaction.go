@@ -14,10 +14,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/compaction"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/space"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // The defaults of etcd.
@@ -89,14 +89,14 @@ func (o *Observer) trackCompactions(ctx context.Context, from client.Reader, s *
 }
 
 func (s *State) hasCompactionsToTrack() bool {
-	isFullyManaged := s.Cluster.Status.ClusterID != "" && !resource.IsJoining(s.Cluster) && !s.isAdoptingLegacy
+	isFullyManaged := s.Cluster.Status.ClusterID != "" && !intent.IsJoining(s.Cluster) && !s.isAdoptingLegacy
 	return isFullyManaged && s.MemberList != nil && slices.ContainsFunc(s.Members, func(m *Member) bool {
 		return m.Probe.Status != nil && space.IsWorthTracking(m.Probe.Status.DBSizeInUse, quotaOf(m))
 	})
 }
 
 func (s *State) compactionRound(listed []*Member, now time.Time) compaction.Round {
-	options := cmp.Or(resource.OptionsOf(s.Cluster), &v1alpha2.EtcdOptions{})
+	options := cmp.Or(intent.OptionsOf(s.Cluster), &v1alpha2.EtcdOptions{})
 	round := compaction.Round{
 		Time: now, Revision: s.Revision(), PlannedRevision: ptr.Deref(s.Cluster.Status.Compaction, v1alpha2.HistoryCompaction{}).Revision,
 		CheckTime:      ptr.Deref(options.CompactHashCheckTime, metav1.Duration{Duration: defaultHashCheckTime}).Duration,

@@ -8,8 +8,8 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/paging"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestAScanSuitsTheMemberWithTheLeastMemory(t *testing.T) {
@@ -23,7 +23,7 @@ func TestAScanSuitsTheMemberWithTheLeastMemory(t *testing.T) {
 		{"0", 3, paging.AssumedMemory},
 		{"256Mi", 3, 256 << 20},
 	} {
-		container := corev1.Container{Name: resource.EtcdContainer}
+		container := corev1.Container{Name: memberpod.EtcdContainer}
 		container.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse(tc.limit)}
 		pod := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{container}}}
 		s := &State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*Member{{}, {Pod: pod}}}

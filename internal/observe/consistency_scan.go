@@ -13,11 +13,11 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/paging"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const pageTimeout = 10 * time.Second
@@ -159,7 +159,7 @@ func limitsOf(options *v1alpha2.EtcdOptions, members ...*Member) paging.Limits {
 	limits := paging.Limits{LargestValue: ptr.Deref(ptr.Deref(options, v1alpha2.EtcdOptions{}).MaxRequestBytes, 0), Memory: math.MaxInt64}
 	for _, m := range members {
 		if m.Pod != nil {
-			limits.Memory = min(limits.Memory, resource.MemoryLimit(m.Pod))
+			limits.Memory = min(limits.Memory, memberpod.MemoryLimit(m.Pod))
 		}
 	}
 	return limits

@@ -7,8 +7,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // Marks judges the data of the members and the spares.
@@ -28,15 +29,15 @@ type OutdatedRecord struct{ Object, Wanted client.Object }
 
 // OutdatedRecords returns the records that have to be written, so that they outlive the status, the members and the Pods.
 func (s *State) OutdatedRecords() (all []OutdatedRecord) {
-	add := func(o client.Object, wanted resource.DataRecord) {
-		if resource.DataRecordOf(o) != wanted {
+	add := func(o client.Object, wanted storage.DataRecord) {
+		if storage.DataRecordOf(o) != wanted {
 			changed := o.DeepCopyObject().(client.Object)
-			resource.SetDataRecord(changed, wanted)
+			storage.SetDataRecord(changed, wanted)
 			all = append(all, OutdatedRecord{o, changed})
 		}
 	}
 	marks := s.Marks()
-	r := resource.ActiveRecovery(s.Cluster)
+	r := intent.ActiveRecovery(s.Cluster)
 	isRetiring := r != nil && r.Phase == v1alpha2.RecoveryReplacing // the group that is retired last has not won a dispute
 	for _, m := range s.membersAndSpares() {
 		mark, isJudged := marks[m.Object.Name]
@@ -51,7 +52,7 @@ func (s *State) OutdatedRecords() (all []OutdatedRecord) {
 	ro := s.Recovery()
 	for _, pvc := range ro.preparedPVCs() {
 		changed := pvc.DeepCopy()
-		resource.RecordPrepared(s.Cluster, changed, ro.currentRecord(pvc))
+		storage.RecordPrepared(s.Cluster, changed, ro.currentRecord(pvc))
 		if !equality.Semantic.DeepEqual(pvc, changed) {
 			all = append(all, OutdatedRecord{pvc, changed})
 		}

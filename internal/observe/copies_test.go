@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -23,12 +24,12 @@ import (
 // EtcdMember is a copy if it has neither a controller nor a status. Other objects of u0 are leftovers ("left"), and not copies.
 func TestRestoredObjectsAreRecognized(t *testing.T) {
 	metadata := func(name, uid string, cluster types.UID) metav1.ObjectMeta {
-		labels := resource.Labels("demo", cluster, "member")
+		labels := identity.Labels("demo", cluster, "member")
 		labels[v1alpha2.LabelMember] = strings.TrimPrefix(name, "data-")
 		return metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(uid), Labels: labels}
 	}
 	copied := func(m metav1.ObjectMeta) metav1.ObjectMeta {
-		resource.RecordUID(&m, "original")
+		identity.RecordUID(&m, "original")
 		return m
 	}
 	ownedBy := func(m metav1.ObjectMeta, kind string, uid types.UID) metav1.ObjectMeta {

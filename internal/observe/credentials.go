@@ -14,6 +14,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -25,7 +27,7 @@ func (o *Observer) readCredentials(ctx context.Context, from client.Reader, s *S
 		return
 	}
 	var secret corev1.Secret
-	key := types.NamespacedName{Namespace: s.Cluster.Namespace, Name: resource.OperatorRootName(s.Cluster.Name)}
+	key := types.NamespacedName{Namespace: s.Cluster.Namespace, Name: identity.OperatorRootName(s.Cluster.Name)}
 	err := from.Get(ctx, key, &secret)
 	switch {
 	case s.isAdoptingLegacy && apierrors.IsNotFound(err):
@@ -55,7 +57,7 @@ func (o *Observer) readDeclaredPassword(ctx context.Context, c *v1alpha2.EtcdClu
 	if err := o.APIReader.Get(ctx, key, &secret); err != nil {
 		return nil, fmt.Errorf("get the password of root: %w", err)
 	}
-	entry := resource.PasswordKey(c.Spec.Auth.RootPasswordKey)
+	entry := intent.PasswordKey(c.Spec.Auth.RootPasswordKey)
 	if holdsTokensOrKeys(secret.Type) || entry == corev1.TLSPrivateKeyKey {
 		return nil, fmt.Errorf("the key %s of Secret %s (type %s) is not a password: use a dedicated Secret for root",
 			entry, secret.Name, secret.Type)

@@ -3,17 +3,17 @@ package observe
 import (
 	"slices"
 
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // limitCustomization replaces a forbidden custom image, flags and environment variables in the observed spec by the recorded ones. No later
 // step sees the forbidden values, and all other changes still roll out.
 func (s *State) limitCustomization(allowed bool) {
 	s.allowsCustomization = allowed
-	if reason, message := resource.CustomizationObstacle(s.Cluster, s.Cluster.Spec.Customization, allowed); reason != "" {
+	if reason, message := intent.CustomizationObstacle(s.Cluster, s.Cluster.Spec.Customization, allowed); reason != "" {
 		s.ignored = model.Condition{Holds: true, Reason: reason, Message: message}
-		resource.RevertCustomization(s.Cluster)
+		intent.RevertCustomization(s.Cluster)
 	}
 }
 
@@ -21,7 +21,7 @@ func (s *State) limitCustomization(allowed bool) {
 // because a recorded customization counts as allowed.
 func (ro *RolloutObserver) hasForbiddenCustomization() bool {
 	return slices.ContainsFunc(ro.members, func(m *Member) bool {
-		reason, _ := resource.CustomizationObstacle(ro.cluster, m.Object.Spec.Customization, ro.allowsCustomization)
+		reason, _ := intent.CustomizationObstacle(ro.cluster, m.Object.Spec.Customization, ro.allowsCustomization)
 		return reason != ""
 	})
 }

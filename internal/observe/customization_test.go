@@ -7,8 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestCustomizationAndSchedulingWaitForAStartupCheck(t *testing.T) {
@@ -26,7 +26,7 @@ func TestCustomizationAndSchedulingWaitForAStartupCheck(t *testing.T) {
 		change(&s.Cluster.Spec)
 		var choice model.RolloutChoice
 		restarts := func() []string {
-			return resource.Differences(s.Rollout(choice).Target(), s.Members[0].Object, true).Restart
+			return intent.Differences(s.Rollout(choice).Target(), s.Members[0].Object, true).Restart
 		}
 		for _, choice.SkipsStartupCheck = range []bool{false, true} {
 			if !specRollout(s).buildStartupCheck(noon).Required || len(restarts()) > 0 {

@@ -12,11 +12,14 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // setFindings sets the findings about m, which plan.Assess judges, and whether a user has requested its replacement.
@@ -98,11 +101,11 @@ func (s *State) findingsOf(m *Member, p *model.Member, now time.Time) (all model
 	if m.UnheardByLeader && isRunning(m.Pod) {
 		all.Leader = model.Finding{
 			Reason: v1alpha2.FailureUnreachable, Message: "neither the operator nor the leader can reach it",
-			Unheard: true, NodeLossGrace: resource.NodeLossGracePeriod(s.Cluster),
+			Unheard: true, NodeLossGrace: intent.NodeLossGracePeriod(s.Cluster),
 			// Count at most the time since etcd started: the member may just have left a node that was down.
 			SeenFor: min(s.unheardFor(m, now), runningFor(m.Pod, runningEtcdOf(m.Pod), now)),
 		}
-		if !ptr.Deref(resource.EtcdStatus(m.Pod).Started, true) { // its startup probe has not passed
+		if !ptr.Deref(memberpod.EtcdStatus(m.Pod).Started, true) { // its startup probe has not passed
 			all.Leader.OpeningDBSize = databaseSize(s.Cluster, s.Members)
 		}
 	}
@@ -128,7 +131,7 @@ func lacksCapacity(f *v1alpha2.MemberFailure) bool {
 func (s *State) isUnrecordedVoter(m *Member, p *model.Member) bool {
 	votes := s.Cluster.Status.ClusterID != "" && p.Role == model.Voter && m.Entry != nil && !p.NeverServed
 	return votes && m.Pod == nil && !p.StartGranted && !p.Recorded &&
-		!resource.IsRecreated(m.Object) && (m.PVC == nil || m.PVC.Annotations[v1alpha2.AnnotationMemberID] == "")
+		!intent.IsRecreated(m.Object) && (m.PVC == nil || m.PVC.Annotations[v1alpha2.AnnotationMemberID] == "")
 }
 
 // recordedFinding returns the failure that the member controller recorded.
@@ -138,7 +141,7 @@ func (s *State) recordedFinding(m *Member, now time.Time) model.Finding {
 	f := model.Finding{
 		Reason: failure.Reason, Message: failure.Message, Times: int(failure.Times), Conclusive: failure.Proven,
 		LacksRoom: lacksCapacity(failure),
-		Unheard:   m.UnheardByLeader || hasNoProcess, NodeLossGrace: resource.NodeLossGracePeriod(s.Cluster),
+		Unheard:   m.UnheardByLeader || hasNoProcess, NodeLossGrace: intent.NodeLossGracePeriod(s.Cluster),
 	}
 	isOfOlderSpec := failure.Reason == v1alpha2.FailurePodRefused && m.Object.Status.ObservedGeneration != m.Object.Generation
 	if failure.Since != nil && !isOfOlderSpec {
@@ -214,7 +217,7 @@ func (s *State) setReplacementPolicy(c *plan.Facts, now time.Time) {
 	policy := s.Cluster.Spec.MemberReplacement
 	c.ManualReplacement = policy.Mode == v1alpha2.ReplacementManual
 	c.MoveOnDrain = policy.MoveOnDrain
-	c.NodeLossGrace = resource.NodeLossGracePeriod(s.Cluster)
+	c.NodeLossGrace = intent.NodeLossGracePeriod(s.Cluster)
 	c.MaxReplacementsPerHour = 5
 	if policy.MaxPerHour != nil {
 		c.MaxReplacementsPerHour = int(*policy.MaxPerHour)
@@ -240,11 +243,11 @@ func (s *State) setVolumes(c *plan.Facts, now time.Time) {
 	c.KeepRemovedVolumes = policy != nil && policy.WhenScaled == v1alpha2.VolumeRetain
 	c.WrongOwners = s.wrongOwners()
 	for _, pvc := range s.SetAside {
-		kept := pvc.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideScaledDown || resource.IsCopy(pvc)
+		kept := pvc.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideScaledDown || identity.IsCopy(pvc)
 		if pvc.DeletionTimestamp == nil && !kept {
 			c.SetAside = append(c.SetAside, model.SetAsideVolume{
-				Volume: pvc.Name, Since: timeSince(resource.SetAsideAt(pvc), now), Empty: pvc.Annotations[v1alpha2.AnnotationEmpty] == "true",
-				ComparedSince: pvc.Annotations[v1alpha2.AnnotationSetAsideAt] != "" && s.dataAgreedSince(resource.SetAsideAt(pvc)) &&
+				Volume: pvc.Name, Since: timeSince(storage.SetAsideAt(pvc), now), Empty: pvc.Annotations[v1alpha2.AnnotationEmpty] == "true",
+				ComparedSince: pvc.Annotations[v1alpha2.AnnotationSetAsideAt] != "" && s.dataAgreedSince(storage.SetAsideAt(pvc)) &&
 					s.dataAgrees(),
 			})
 		}
@@ -254,7 +257,7 @@ func (s *State) setVolumes(c *plan.Facts, now time.Time) {
 // isMemberName reports whether name, from the label of an orphaned volume, is the name that this cluster gives to the member with the
 // volume's ordinal. For volumes from version 0.5 of the operator, any name is accepted.
 func (s *State) isMemberName(name string, pvc *corev1.PersistentVolumeClaim) bool {
-	return name == resource.MemberName(s.Cluster.Name, s.Cluster.UID, Ordinal(pvc)) || resource.IsInheritedPVC(pvc)
+	return name == identity.MemberName(s.Cluster.Name, s.Cluster.UID, Ordinal(pvc)) || storage.IsInheritedPVC(pvc)
 }
 
 // setAlarms sets the alarms that any responding member reports, and whether the members' data agrees.

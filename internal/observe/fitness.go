@@ -14,9 +14,10 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const (
@@ -88,7 +89,7 @@ func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.Hi
 	if s.MemberList == nil && desiredReplicas(s.Cluster) == 0 { // after a pause, the members may run elsewhere
 		return fitness.History{}
 	}
-	if s.MemberList == nil || s.Cluster.Status.ClusterID == "" || resource.IsJoining(s.Cluster) || s.isAdoptingLegacy {
+	if s.MemberList == nil || s.Cluster.Status.ClusterID == "" || intent.IsJoining(s.Cluster) || s.isAdoptingLegacy {
 		return history.WithoutQuorum()
 	}
 	now := o.Now()
@@ -134,7 +135,7 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 			Settings: m.FitnessSettings()}
 		if isRunning(m.Pod) && !m.Probe.isFromForeignEtcd() {
 			probe.Responds = p.Responded() || m.Probe.IsLoginUnanswered()
-			probe.Unready = !resource.EtcdStatus(m.Pod).Ready
+			probe.Unready = !memberpod.EtcdStatus(m.Pod).Ready
 			probe.WasReady = p.WasReady()
 		}
 		voters = append(voters, m)
@@ -145,9 +146,9 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 
 // FitnessSettings returns the settings that determine the thresholds for the metrics of m.
 func (m *Member) FitnessSettings() fitness.Settings {
-	heartbeat, _ := resource.Timers(m.Object.Spec.Options)
+	heartbeat, _ := intent.Timers(m.Object.Spec.Options)
 	return fitness.Settings{
-		CPULimit: resource.CPULimit(m.Pod), Heartbeat: heartbeat, PeerTLS: strings.HasPrefix(resource.PeerURLOf(m.Object), "https:"),
+		CPULimit: memberpod.CPULimit(m.Pod), Heartbeat: heartbeat, PeerTLS: strings.HasPrefix(intent.PeerURLOf(m.Object), "https:"),
 	}
 }
 

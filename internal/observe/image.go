@@ -8,7 +8,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/etcdimage"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -17,13 +19,13 @@ import (
 func (s *State) useImages(images etcdversion.Images) {
 	s.imageList = images
 	if s.hasDefaultVersion {
-		s.Cluster.Spec.Version = resource.ImagesFor(images, s.Cluster.Spec.Customization).Default()
+		s.Cluster.Spec.Version = intent.ImagesFor(images, s.Cluster.Spec.Customization).Default()
 	}
 }
 
 // listedPatch returns the newest listed patch of the minor version of a version, or an empty string.
 func (s *State) listedPatch(version string) string {
-	images := resource.ImagesFor(s.imageList, s.Cluster.Spec.Customization)
+	images := intent.ImagesFor(s.imageList, s.Cluster.Spec.Customization)
 	return etcdversion.OfImage(images[images.NewestOr(version)])
 }
 
@@ -34,7 +36,7 @@ func (s *State) CheckedImage(repository string) string {
 		return ""
 	}
 	version := st.Template.Version
-	listed := resource.ImagesFor(resource.DesiredImages(s.imageList, s.Cluster), st.Template.Customization)[version]
+	listed := intent.ImagesFor(intent.DesiredImages(s.imageList, s.Cluster), st.Template.Customization)[version]
 	c := etcdimage.Cluster{
 		Recorded:            st.Image,
 		Listed:              listed,
@@ -45,7 +47,7 @@ func (s *State) CheckedImage(repository string) string {
 		switch {
 		case m.Pod == nil:
 		case resource.ListedImageOf(m.Pod) == "":
-			c.Unlisted = resource.EtcdImage(repository, nil, version, v1alpha2.Customization{})
+			c.Unlisted = intent.EtcdImage(repository, nil, version, v1alpha2.Customization{})
 		case resource.ListedImageOf(m.Pod) == listed && kube.IsReady(m.Pod):
 			c.ServesWithListed = true
 		}
@@ -75,20 +77,20 @@ func (ro *RolloutObserver) ListedImageFails() bool {
 	if ro.checkPod == nil || resource.ListedImageOf(ro.checkPod) == "" {
 		return false
 	}
-	check := kube.ResultOf(ro.checkPod, resource.StartupCheckContainer)
-	return check.IsStuck() && check.Delayed.Name == resource.StartupCheckContainer
+	check := kube.ResultOf(ro.checkPod, memberpod.StartupCheckContainer)
+	return check.IsStuck() && check.Delayed.Name == memberpod.StartupCheckContainer
 }
 
 func cannotPullEtcd(pod *corev1.Pod) bool {
 	return pod != nil && slices.ContainsFunc(pod.Status.InitContainerStatuses, func(c corev1.ContainerStatus) bool {
-		return resource.RunsEtcdImage(c.Name) && c.State.Waiting != nil && strings.Contains(c.State.Waiting.Reason, "Image")
+		return memberpod.RunsEtcdImage(c.Name) && c.State.Waiting != nil && strings.Contains(c.State.Waiting.Reason, "Image")
 	})
 }
 
 // ListedImage returns the listed reference for the requested version, or an empty string.
 func (ro *RolloutObserver) ListedImage() string {
 	spec := &ro.Requested().Spec
-	return resource.ImagesFor(resource.DesiredImages(ro.imageList, ro.cluster), spec.Customization)[spec.Version]
+	return intent.ImagesFor(intent.DesiredImages(ro.imageList, ro.cluster), spec.Customization)[spec.Version]
 }
 
 // hasUncheckedImage reports whether the list has a new reference for the version that the members run.
@@ -101,8 +103,8 @@ func (ro *RolloutObserver) hasUncheckedImage() bool {
 // hasOutdatedImage reports whether the list has changed since the Pod of a successor was created, and etcd has not run in it.
 func (ro *RecoveryObserver) hasOutdatedImage(pod *corev1.Pod, m *v1alpha2.EtcdMember) bool {
 	hasRun := slices.ContainsFunc(pod.Status.InitContainerStatuses, func(c corev1.ContainerStatus) bool {
-		return c.Name == resource.SettingsContainer && c.State.Terminated != nil && c.State.Terminated.ExitCode == 0
+		return c.Name == memberpod.SettingsContainer && c.State.Terminated != nil && c.State.Terminated.ExitCode == 0
 	})
-	images := resource.ImagesFor(resource.ClusterImages(ro.imageList, ro.cluster), m.Spec.Customization)
+	images := intent.ImagesFor(intent.ClusterImages(ro.imageList, ro.cluster), m.Spec.Customization)
 	return !hasRun && resource.ListedImageOf(pod) != images[m.Spec.Version]
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -63,7 +65,7 @@ func TestWaitingPodsAreOutdatedByACorrectedList(t *testing.T) {
 		t.Error("a Pod keeps the wrong image")
 	}
 	passed := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}
-	successor.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: resource.SettingsContainer, State: passed}}
+	successor.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: memberpod.SettingsContainer, State: passed}}
 	if s.Recovery().hasOutdatedImage(successor, m) {
 		t.Error("a successor whose image works is outdated")
 	}
@@ -120,9 +122,9 @@ func TestARecoveryThatCannotPullTheCheckedImageGetsTheListedOne(t *testing.T) {
 	s.Cluster.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryChecking, Successor: &v1alpha2.RecoverySuccessor{Ordinal: 4}}
 	s.useImages(etcdversion.Images{"3.6.14": listed})
 	pod := &corev1.Pod{}
-	pod.Name = resource.SuccessorName(s.Cluster)
+	pod.Name = intent.SuccessorName(s.Cluster)
 	stuck := corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff"}}
-	pod.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: resource.SettingsContainer, State: stuck}}
+	pod.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: memberpod.SettingsContainer, State: stuck}}
 	s.recovery.recoveryPods = append(s.recovery.recoveryPods, pod)
 	if got := s.CheckedImage("etcd"); got != listed {
 		t.Errorf("got %s, want %s", got, listed)
@@ -134,7 +136,7 @@ func TestAFailedPullIsRecognizedAfterAPolicyHasRewrittenTheImage(t *testing.T) {
 	s.StartupCheck = resource.StartupCheck(s.Cluster, resource.StartupCheckIntent{EtcdImages: etcdversion.Images{"3.6.16": "wrong:v3.6.16"}})
 	for reason, want := range map[string]bool{"ContainerCreating": false, "ImagePullBackOff": true} {
 		s.StartupCheck.Status.ContainerStatuses = []corev1.ContainerStatus{{
-			Name:  resource.StartupCheckContainer,
+			Name:  memberpod.StartupCheckContainer,
 			Image: "mirror/etcd:v3.6.16",
 			State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}},
 		}}

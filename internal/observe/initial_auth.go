@@ -2,7 +2,7 @@ package observe
 
 import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // InitialAuth returns how root authenticates in a new cluster from its first start. It is empty if the cluster starts without
@@ -10,12 +10,12 @@ import (
 // bootstrap with different data would never agree.
 func (s *State) InitialAuth() v1alpha2.RootLogin {
 	switch {
-	case !resource.IsFirstBootstrap(s.Cluster):
+	case !intent.IsFirstBootstrap(s.Cluster):
 		return ""
 	case len(s.Members) > 0 && !s.IsUnstartedStandby():
 		return s.Members[0].Object.Spec.InitialAuth
 	}
-	return resource.RootLoginOf(s.Cluster)
+	return intent.RootLoginOf(s.Cluster)
 }
 
 // isRootUnprepared reports whether the first member needs authentication, and the operator has not recorded root's credentials yet.

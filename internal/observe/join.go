@@ -16,10 +16,11 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
@@ -65,8 +66,8 @@ func externalRecord(cluster *v1alpha2.EtcdCluster, e *etcd.Member) v1alpha2.Outs
 
 // setJoin describes the running cluster that the members join.
 func (jo *JoinObserver) setJoin(c *plan.Facts) {
-	c.JoinGivenUp = resource.IsJoinGivenUp(jo.cluster)
-	if !resource.IsJoining(jo.cluster) {
+	c.JoinGivenUp = intent.IsJoinGivenUp(jo.cluster)
+	if !intent.IsJoining(jo.cluster) {
 		return
 	}
 	spec := jo.cluster.Spec.Join
@@ -74,8 +75,8 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 	c.Join = &model.Join{
 		Stage: model.JoinStage(spec.Stage), External: jo.buildExternalMembers(),
 		Version:         jo.cluster.Spec.Version,
-		Quota:           resource.Quota(resource.OptionsOf(jo.cluster), resource.NewVolumeSize(jo.cluster)),
-		SecurePeers:     spec.PeerAutoTLS || resource.IsSecure(resource.DesiredPeerURL(jo.cluster, "")),
+		Quota:           intent.Quota(intent.OptionsOf(jo.cluster), intent.NewVolumeSize(jo.cluster)),
+		SecurePeers:     spec.PeerAutoTLS || identity.IsSecure(intent.DesiredPeerURL(jo.cluster, "")),
 		ForbiddenReason: jo.forbidden, Mismatch: jo.mismatch, Compared: record.ComparedAt != nil, CutOff: jo.isCutOff,
 	}
 	c.Want = c.Join.Stage.Want(c.Want)
@@ -99,7 +100,7 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 func (jo *JoinObserver) buildExternalMembers() (all []model.Member) {
 	members := jo.external
 	if jo.memberList == nil {
-		for _, m := range resource.ListedExternalMembers(jo.cluster) {
+		for _, m := range intent.ListedExternalMembers(jo.cluster) {
 			members = append(members, externalMember{entry: &etcd.Member{
 				ID: ParseID(m.MemberID), Name: m.Name, PeerURLs: []string{m.PeerURL}, Learner: m.Role == v1alpha2.MemberRoleLearner,
 			}})
@@ -159,7 +160,7 @@ func (jo *JoinObserver) problemAt(c *endpointProbe) model.Condition {
 	rejected := func(message string) model.Condition {
 		return model.Condition{Holds: true, Reason: reasons.JoinRejected, Message: c.url + ": " + message}
 	}
-	hasTLS, _ := resource.WantsTLS(jo.cluster, resource.ClientPlane)
+	hasTLS, _ := intent.WantsTLS(jo.cluster, identity.ClientPlane)
 	switch {
 	case errors.Is(c.Err, egress.ErrNotAllowed):
 		return model.Condition{Holds: true, Reason: reasons.JoinNotAllowed, Message: c.Err.Error()}
@@ -238,7 +239,7 @@ func (s *State) CommonRevision() (lowest int64) {
 // of external members may be empty, equal, or any text.
 func peerName(cluster *v1alpha2.EtcdCluster, list *etcd.MemberList, e etcd.Member) string {
 	isShared := slices.ContainsFunc(list.Members, func(o etcd.Member) bool { return o.Name == e.Name && o.ID != e.ID })
-	if resource.IsJoining(cluster) && (e.Name == "" || isShared || strings.ContainsAny(e.Name, ",=$")) {
+	if intent.IsJoining(cluster) && (e.Name == "" || isShared || strings.ContainsAny(e.Name, ",=$")) {
 		return FormatID(e.ID)
 	}
 	return e.Name
@@ -246,13 +247,13 @@ func peerName(cluster *v1alpha2.EtcdCluster, list *etcd.MemberList, e etcd.Membe
 
 // usesDeclaredPassword reports whether root's password comes from the user's Secret: the operator records its own only after a join.
 func usesDeclaredPassword(c *v1alpha2.EtcdCluster) bool {
-	return resource.IsJoining(c) || (c.Status.Join != nil && (c.Status.Auth == nil || !c.Status.Auth.Adopted))
+	return intent.IsJoining(c) || (c.Status.Join != nil && (c.Status.Auth == nil || !c.Status.Auth.Adopted))
 }
 
 // MovedServices returns the old Services that etcd-migrate has pointed at the members of c. An empty namespace means all namespaces.
 func MovedServices(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, namespace string) ([]corev1.Service, error) {
 	isLastStage := c.Spec.Join != nil && c.Spec.Join.Stage == v1alpha2.JoinOwn
-	if !isLastStage && !resource.HasJoined(c) {
+	if !isLastStage && !intent.HasJoined(c) {
 		return nil, nil
 	}
 	var all corev1.ServiceList

@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // The member list of an external etcd is untrusted input, so the work that it causes is limited.
@@ -53,7 +54,7 @@ type externalMember struct {
 // queryExternal queries the known client URLs of the running cluster that the members join.
 func (o *Observer) queryExternal(ctx context.Context, jo *JoinObserver) {
 	c := jo.cluster
-	if o.Locator == nil || !resource.IsJoining(c) || (c.Status.ClusterID == "" && !resource.HasReachedTLSStage(c)) {
+	if o.Locator == nil || !intent.IsJoining(c) || (c.Status.ClusterID == "" && !intent.HasReachedTLSStage(c)) {
 		return
 	}
 	urls := slices.Clone(c.Spec.Join.Endpoints)
@@ -62,7 +63,7 @@ func (o *Observer) queryExternal(ctx context.Context, jo *JoinObserver) {
 			urls = slices.DeleteFunc(urls, func(u string) bool { return u == m.ClientURL })
 		}
 	}
-	for _, m := range resource.ListedExternalMembers(c) {
+	for _, m := range intent.ListedExternalMembers(c) {
 		urls = append(urls, m.ClientURL)
 	}
 	jo.queried = true
@@ -75,7 +76,7 @@ func (o *Observer) queryExternal(ctx context.Context, jo *JoinObserver) {
 func (o *Observer) queryURLs(ctx context.Context, jo *JoinObserver, urls []string) {
 	var wg conc.WaitGroup
 	for _, u := range urls {
-		hasScheme := func(endpoint string) bool { return resource.IsSecure(endpoint) == resource.IsSecure(u) }
+		hasScheme := func(endpoint string) bool { return identity.IsSecure(endpoint) == identity.IsSecure(u) }
 		if u == "" || jo.probeAt(u) != nil || len(jo.endpoints) >= maxExternal ||
 			!slices.ContainsFunc(jo.cluster.Spec.Join.Endpoints, hasScheme) {
 			continue
@@ -133,7 +134,7 @@ func (jo *JoinObserver) externalTarget(ctx context.Context, endpoint string) (t 
 		return t, err
 	}
 	t = etcd.Target{Endpoint: endpoint, Address: place.Address, Group: string(jo.cluster.UID)}
-	if resource.IsSecure(endpoint) {
+	if identity.IsSecure(endpoint) {
 		t.TLS = jo.clientTLS
 		if t.TLS == nil {
 			return t, cmp.Or(jo.tlsError, errNoCertificates)
@@ -150,7 +151,7 @@ func (jo *JoinObserver) externalTarget(ctx context.Context, endpoint string) (t 
 // cluster ID and member IDs. But it lists none of the operator's members, and its revisions start over.
 func (jo *JoinObserver) isRebootstrapped(c *endpointProbe) bool {
 	for _, m := range jo.members {
-		if slices.ContainsFunc(c.list.Members, func(e etcd.Member) bool { return peerURLOf(&e) == resource.PeerURLOf(m.Object) }) {
+		if slices.ContainsFunc(c.list.Members, func(e etcd.Member) bool { return peerURLOf(&e) == intent.PeerURLOf(m.Object) }) {
 			return false
 		}
 	}
@@ -162,7 +163,7 @@ func peerURLOf(e *etcd.Member) string { return strings.Join(e.PeerURLs, ",") }
 
 // matchExternal finds the external members in etcd's member list, probes the remaining ones, and checks their peer URLs.
 func (o *Observer) matchExternal(ctx context.Context, s *State) {
-	if !resource.IsJoining(s.Cluster) {
+	if !intent.IsJoining(s.Cluster) {
 		return
 	}
 	if s.MemberList == nil {
@@ -233,7 +234,7 @@ func (o *Observer) findStopped(ctx context.Context, jo *JoinObserver, leader *Me
 
 // checkAuth detects, before the join begins, a spec that would enable authentication and so lock out the existing clients.
 func (jo *JoinObserver) checkAuth(ctx context.Context, voter etcd.Client) {
-	if jo.cluster.Status.ClusterID != "" || resource.RootLoginOf(jo.cluster) == "" {
+	if jo.cluster.Status.ClusterID != "" || intent.RootLoginOf(jo.cluster) == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -54,7 +55,7 @@ func TestJoinNeedsTheSameKindOfPeerCertificates(t *testing.T) {
 		if c.Name = "demo"; !tc.selfSigned {
 			c.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Bundle: "hash"}}
 		}
-		o := &Observer{APIReader: kubetest.NewClient(resource.TrustConfigMap(c, resource.PeerPlane, "hash", ca)), Certificates: etcd.Adapter{}}
+		o := &Observer{APIReader: kubetest.NewClient(resource.TrustConfigMap(c, identity.PeerPlane, "hash", ca)), Certificates: etcd.Adapter{}}
 		at := &peerURL{url: "https://old-0:2380", Address: peer.Listener.Addr().String()}
 		got := o.firstMismatch(t.Context(), c, []*peerURL{at})
 		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {

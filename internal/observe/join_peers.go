@@ -16,7 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // peerURL is a peer URL of an external member, with its resolved address.
@@ -90,11 +91,11 @@ func (jo *JoinObserver) locatePeers(ctx context.Context, peers []*peerURL) {
 // firstMismatch compares the certificates at the peer URLs with the spec. The port may be closed to the operator: a mismatch then shows
 // as a learner that does not start.
 func (o *Observer) firstMismatch(ctx context.Context, c *v1alpha2.EtcdCluster, peers []*peerURL) string {
-	peers = slices.DeleteFunc(slices.Clone(peers), func(p *peerURL) bool { return p.err != nil || !resource.IsSecure(p.url) })
+	peers = slices.DeleteFunc(slices.Clone(peers), func(p *peerURL) bool { return p.err != nil || !identity.IsSecure(p.url) })
 	if len(peers) == 0 {
 		return ""
 	}
-	trusted, unread := readPlaneTrust(ctx, o.APIReader, c, resource.PeerPlane, resource.BundleOf(c, resource.PeerPlane))
+	trusted, unread := readPlaneTrust(ctx, o.APIReader, c, identity.PeerPlane, intent.BundleOf(c, identity.PeerPlane))
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	found := make([]string, len(peers))

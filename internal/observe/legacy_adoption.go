@@ -9,8 +9,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // inheritedOwner returns the member that controls a Pod or a volume without the labels of this operator, or nil. Version 0.5 of the
@@ -33,7 +36,7 @@ func (s *State) buildLegacyAdoption(now time.Time) model.LegacyAdoption {
 		return model.LegacyAdoption{}
 	}
 	t := model.LegacyAdoption{
-		InProgress: true, Unstarted: s.isLegacyUnstarted(), HasCertificates: resource.HasReachedTLSStage(s.Cluster),
+		InProgress: true, Unstarted: s.isLegacyUnstarted(), HasCertificates: intent.HasReachedTLSStage(s.Cluster),
 		Conflict: s.adoptionConflict(),
 	}
 	if record := s.Cluster.Status.TakeOver; record != nil {
@@ -46,13 +49,13 @@ func (s *State) buildLegacyAdoption(now time.Time) model.LegacyAdoption {
 // InheritedSettings returns the settings of version 0.5 that the members keep. That version changes no existing member, so the
 // newest one is closest to the spec.
 func (s *State) InheritedSettings() v1alpha2.TakeOverStatus {
-	record := v1alpha2.TakeOverStatus{Options: resource.InheritedOptions()}
+	record := v1alpha2.TakeOverStatus{Options: intent.InheritedOptions()}
 	permitted := slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool {
-		return !s.allowsCustomization && !resource.RunsCustomization(m.Object, m.Pod)
+		return !s.allowsCustomization && !memberpod.RunsCustomization(m.Object, m.Pod)
 	})
 	if len(permitted) > 0 {
 		byCreation := func(a, b *Member) int { return a.Object.CreationTimestamp.Compare(b.Object.CreationTimestamp.Time) }
-		resource.InheritCustomization(slices.MaxFunc(permitted, byCreation).Object, &record)
+		intent.InheritCustomization(slices.MaxFunc(permitted, byCreation).Object, &record)
 	}
 	return record
 }
@@ -61,14 +64,14 @@ func (s *State) InheritedSettings() v1alpha2.TakeOverStatus {
 // certificates.
 func (s *State) isLegacyUnstarted() bool {
 	return s.Cluster.Status.ClusterID == "" && !slices.ContainsFunc(s.Members, func(m *Member) bool {
-		return !resource.IsInherited(m.Object) || m.Pod != nil || m.Object.Status.PodUID+m.Object.Status.MemberID != ""
+		return !identity.IsInherited(m.Object) || m.Pod != nil || m.Object.Status.PodUID+m.Object.Status.MemberID != ""
 	})
 }
 
 // adoptionConflict returns the problem that the user has to fix before the legacy adoption, or an empty string.
 func (s *State) adoptionConflict() string {
 	for _, m := range s.Members {
-		if resource.IsInherited(m.Object) && !resource.HasDesiredTLS(s.Cluster, m.Object) {
+		if identity.IsInherited(m.Object) && !intent.HasDesiredTLS(s.Cluster, m.Object) {
 			return "spec.tls was changed, but " + m.Object.Name + " still runs with the previous settings: change spec.tls back, and " +
 				"repeat the change after the adoption"
 		}
@@ -89,12 +92,12 @@ func (s *State) adoptionConflict() string {
 // setInheritance sets how far m, its Pod and its volume are converted from version 0.5 of the operator.
 func (s *State) setInheritance(m *Member, p *model.Member) {
 	isLabelled := func(o metav1.Object) bool { return o.GetLabels()[v1alpha2.LabelClusterUID] == string(s.Cluster.UID) }
-	p.Inherited = resource.IsInherited(m.Object)
+	p.Inherited = identity.IsInherited(m.Object)
 	if p.Inherited && s.MemberList == nil && len(s.Members) == 1 { // a paused cluster keeps its last voter, even if status.isVoter is unset
 		p.Role = model.Voter
 		p.ID = ParseID(m.Object.Status.MemberID)
 	}
 	p.BeingDeleted = p.Inherited && !m.Object.DeletionTimestamp.IsZero()
-	p.VolumeShared = m.PVC == nil || resource.IsPVCShared(s.Cluster, m.PVC) || resource.IsRetained(m.PVC)
+	p.VolumeShared = m.PVC == nil || storage.IsPVCShared(s.Cluster, m.PVC) || storage.IsRetained(m.PVC)
 	p.Labelled = (m.Pod == nil || isLabelled(m.Pod)) && (m.PVC == nil || isLabelled(m.PVC))
 }

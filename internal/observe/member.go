@@ -7,6 +7,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -163,7 +165,7 @@ func (s *State) isExpectedMember(m *Member, p *model.Member) bool {
 	if inc := m.Object.Status.Incarnation; inc != nil {
 		return st.MemberID == ParseID(inc.MemberID) && m.VolumeUID() == inc.VolumeUID
 	}
-	if resource.IsRecreated(m.Object) || resource.IsInherited(m.Object) { // it can start only on its existing data
+	if intent.IsRecreated(m.Object) || identity.IsInherited(m.Object) { // it can start only on its existing data
 		return p.ID != 0 && p.ID == st.MemberID
 	}
 	grant := m.Object.Status.Grant

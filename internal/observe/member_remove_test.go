@@ -8,7 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // listingVoter lists the members 1 and 2.
@@ -23,7 +23,9 @@ func (v listingVoter) Members(context.Context) (etcd.MemberList, error) {
 
 func threeRunningVoters() *State {
 	s := &State{Cluster: &v1alpha2.EtcdCluster{}}
-	running := []corev1.ContainerStatus{{Name: resource.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
+	running := []corev1.ContainerStatus{{
+		Name: memberpod.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
+	}}
 	for _, id := range []string{"1", "2", "3"} {
 		s.Members = append(s.Members, &Member{
 			Object: &v1alpha2.EtcdMember{Status: v1alpha2.EtcdMemberStatus{MemberID: id, IsVoter: true}},

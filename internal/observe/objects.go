@@ -16,8 +16,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // readCluster reads the objects of a cluster. If from does not have an object, it also looks in apiReader, because a cache
@@ -65,7 +69,7 @@ func (s *State) list(ctx context.Context, from client.Reader, into client.Object
 
 // listWithHelpers is like list, but also returns helper Pods and their PVCs, which may belong to any cluster in the namespace.
 func (s *State) listWithHelpers(ctx context.Context, from client.Reader, into client.ObjectList, more ...client.ListOption) error {
-	ours := client.MatchingLabelsSelector{Selector: resource.PodSelector(s.Cluster)}
+	ours := client.MatchingLabelsSelector{Selector: identity.PodSelector(s.Cluster)}
 	return listError(into, from.List(ctx, into, append(more, client.InNamespace(s.Cluster.Namespace), ours)...))
 }
 
@@ -104,7 +108,7 @@ func (s *State) isOurs(kind string, o client.Object) bool {
 	case *corev1.Pod:
 		s.PreviousPods = append(s.PreviousPods, o)
 	}
-	if resource.IsPreviousOrphan(o, s.Cluster.Name, s.Cluster.UID) {
+	if identity.IsPreviousOrphan(o, s.Cluster.Name, s.Cluster.UID) {
 		s.PreviousOrphans = append(s.PreviousOrphans, kind+" "+o.GetName())
 	} else {
 		s.PreviousObjects = append(s.PreviousObjects, kind+" "+o.GetName())
@@ -138,12 +142,12 @@ func (s *State) readMembers(ctx context.Context, from client.Reader) error {
 	if err := s.list(ctx, from, &list); err != nil {
 		return err
 	}
-	s.isAdoptingLegacy = resource.NeedsLegacyAdoption(s.Cluster, list.Items)
+	s.isAdoptingLegacy = intent.NeedsLegacyAdoption(s.Cluster, list.Items)
 	for i := range list.Items {
 		switch m := &list.Items[i]; {
-		case resource.IsCopiedMember(m):
+		case identity.IsCopiedMember(m):
 			s.Copies = append(s.Copies, m)
-		case s.isOurs("EtcdMember", m), resource.IsInherited(m) && resource.ClusterUID(m) == s.Cluster.UID:
+		case s.isOurs("EtcdMember", m), identity.IsInherited(m) && identity.ClusterUID(m) == s.Cluster.UID:
 			s.Members = append(s.Members, &Member{Object: m})
 		}
 	}
@@ -158,7 +162,7 @@ func (s *State) readPods(ctx context.Context, from client.Reader) error {
 	}
 	for i := range list.Items {
 		p := &list.Items[i]
-		if resource.IsCopiedPod(p) {
+		if memberpod.IsCopiedPod(p) {
 			s.Copies = append(s.Copies, p)
 			continue
 		}
@@ -167,7 +171,7 @@ func (s *State) readPods(ctx context.Context, from client.Reader) error {
 			continue
 		}
 		isCheck := resource.IsStartupCheck(p)
-		isOtherCheck := isCheck && p.Name != resource.StartupCheckName(s.Cluster.Name)
+		isOtherCheck := isCheck && p.Name != identity.StartupCheckName(s.Cluster.Name)
 		if isOtherCheck || !s.isOurs("Pod", p) {
 			continue
 		}
@@ -192,18 +196,18 @@ func (s *State) readPVCs(ctx context.Context, from client.Reader) error {
 	}
 	for i := range list.Items {
 		c := &list.Items[i]
-		if resource.IsSuccessor(c) {
+		if identity.IsSuccessor(c) {
 			s.addSuccessorPVC(c)
 			continue
 		}
 		member := c.Labels[v1alpha2.LabelMember]
 		owner := s.inheritedOwner(c)
 		m := cmp.Or(s.Find(member), owner)
-		if m == nil && resource.IsCopy(c) {
+		if m == nil && identity.IsCopy(c) {
 			s.CopiedVolumes = append(s.CopiedVolumes, c.Name)
 			continue
 		}
-		if !s.isOwnPVC(c) || (owner == nil && !resource.IsPVCOf(member, c)) {
+		if !s.isOwnPVC(c) || (owner == nil && !storage.IsPVCOf(member, c)) {
 			continue
 		}
 		switch {
@@ -221,9 +225,9 @@ func (s *State) readPVCs(ctx context.Context, from client.Reader) error {
 // addSuccessorPVC ignores a clone, which has the labels, but no owner and another UID.
 func (s *State) addSuccessorPVC(c *corev1.PersistentVolumeClaim) {
 	switch isOwn := c.Labels[v1alpha2.LabelClusterUID] == string(s.Cluster.UID); {
-	case isOwn && (len(c.OwnerReferences) > 0 || resource.IsRetainedVolume(c)):
+	case isOwn && (len(c.OwnerReferences) > 0 || storage.IsRetainedVolume(c)):
 		s.recovery.successorPVCs = append(s.recovery.successorPVCs, c)
-	case resource.IsRetainedVolume(c) && resource.ClusterNameOf(c) == s.Cluster.Name:
+	case storage.IsRetainedVolume(c) && storage.ClusterNameOf(c) == s.Cluster.Name:
 		s.RetainedVolumes = append(s.RetainedVolumes, c)
 	}
 }
@@ -231,10 +235,10 @@ func (s *State) addSuccessorPVC(c *corev1.PersistentVolumeClaim) {
 // isOwnPVC reports whether a volume belongs to this cluster. It adds retained volumes of a previous cluster to RetainedVolumes.
 func (s *State) isOwnPVC(c *corev1.PersistentVolumeClaim) bool {
 	uid := c.Labels[v1alpha2.LabelClusterUID]
-	if !resource.IsRetained(c) || uid == string(s.Cluster.UID) {
+	if !storage.IsRetained(c) || uid == string(s.Cluster.UID) {
 		return s.isOurs("PersistentVolumeClaim", c)
 	}
-	if resource.IsRetainedVolume(c) {
+	if storage.IsRetainedVolume(c) {
 		s.RetainedVolumes = append(s.RetainedVolumes, c)
 	}
 	return false
@@ -247,22 +251,22 @@ func (s *State) readObjects(ctx context.Context, from, apiReader client.Reader) 
 		empty client.Object
 		label string
 	}{
-		{model.HeadlessService, resource.HeadlessServiceOf(s.Cluster), &corev1.Service{}, "Service"},
-		{model.DisruptionBudget, resource.DisruptionBudgetName(s.Cluster.Name), &policyv1.PodDisruptionBudget{}, "PodDisruptionBudget"},
-		{model.ClientService, resource.ClientServiceName(s.Cluster.Name), &corev1.Service{}, "Service"},
+		{model.HeadlessService, identity.HeadlessServiceOf(s.Cluster), &corev1.Service{}, "Service"},
+		{model.DisruptionBudget, identity.DisruptionBudgetName(s.Cluster.Name), &policyv1.PodDisruptionBudget{}, "PodDisruptionBudget"},
+		{model.ClientService, identity.ClientServiceName(s.Cluster.Name), &corev1.Service{}, "Service"},
 	} {
 		key := types.NamespacedName{Namespace: s.Cluster.Namespace, Name: o.name}
 		err := from.Get(ctx, key, o.empty)
 		// Save a request during the bootstrap: the client Service's name was checked before, and the Service is only needed afterwards.
-		if apierrors.IsNotFound(err) && (o.kind != model.ClientService || !resource.IsFirstBootstrap(s.Cluster)) {
+		if apierrors.IsNotFound(err) && (o.kind != model.ClientService || !intent.IsFirstBootstrap(s.Cluster)) {
 			err = apiReader.Get(ctx, key, o.empty)
 		}
 		switch {
 		case apierrors.IsNotFound(err):
 		case err != nil:
 			return fmt.Errorf("get %s %s: %w", o.label, o.name, err)
-		case resource.ControlledBy(o.empty, s.Cluster.UID), // ignore its label: in YAML that a user saved, it may name a previous cluster
-			resource.IsPreviousOrphan(o.empty, s.Cluster.Name, s.Cluster.UID), // it has no owner: the cluster adopts it
+		case identity.ControlledBy(o.empty, s.Cluster.UID), // ignore its label: in YAML that a user saved, it may name a previous cluster
+			identity.IsPreviousOrphan(o.empty, s.Cluster.Name, s.Cluster.UID), // it has no owner: the cluster adopts it
 			s.isOurs(o.label, o.empty):
 			s.Objects[o.kind] = o.empty
 		case o.empty.GetLabels()[v1alpha2.LabelClusterUID] == "":

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -44,7 +45,7 @@ func TestVolumesAreSortedByName(t *testing.T) {
 	objects := []client.Object{cluster}
 	for _, name := range []string{"data-a", "data-b", "data-c"} {
 		for _, reason := range []string{"", "DataLost"} {
-			pvc := &corev1.PersistentVolumeClaim{Namespace: "n", Name: name + reason, Labels: resource.Labels(cluster.Name, cluster.UID, "member")}
+			pvc := &corev1.PersistentVolumeClaim{Namespace: "n", Name: name + reason, Labels: identity.Labels(cluster.Name, cluster.UID, "member")}
 			pvc.Labels[v1alpha2.LabelMember] = strings.TrimPrefix(pvc.Name, "data-")
 			if reason != "" {
 				pvc.Labels[v1alpha2.LabelSetAside] = reason
@@ -76,7 +77,7 @@ func TestVolumesAreSortedByName(t *testing.T) {
 // Only a volume named "data-" and the name of its member counts, so all volumes here except data-c-1 are clones.
 func TestClonesOfVolumesAreLeftAlone(t *testing.T) {
 	metadata := func(name, member string) metav1.ObjectMeta {
-		labels := resource.Labels("c", "u", "member")
+		labels := identity.Labels("c", "u", "member")
 		labels[v1alpha2.LabelMember] = member
 		return metav1.ObjectMeta{Namespace: "n", Name: name, UID: types.UID(name), Labels: labels}
 	}
@@ -120,7 +121,7 @@ func TestSnapshotsAreNotListedUnlessTheMinorVersionChanges(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := &v1alpha2.EtcdCluster{Namespace: "n", Name: "c", UID: "u"}
 			c.Spec.Version, c.Status.WantedVersion = tc.asked, tc.recorded
-			m := &v1alpha2.EtcdMember{Namespace: "n", Name: "c-1", Labels: resource.Labels(c.Name, c.UID, "member")}
+			m := &v1alpha2.EtcdMember{Namespace: "n", Name: "c-1", Labels: identity.Labels(c.Name, c.UID, "member")}
 			m.OwnerReferences = []metav1.OwnerReference{{Kind: "EtcdCluster", Name: c.Name, UID: c.UID, Controller: new(true)}}
 			m.Spec.Version = "3.6.16"
 			read := false

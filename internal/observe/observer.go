@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -111,5 +111,5 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 }
 
 func clientURL(m *v1alpha2.EtcdMember) string {
-	return resource.ClientURLOf(m, servesTLS(m))
+	return identity.ClientURLOf(m, servesTLS(m))
 }

@@ -1,6 +1,6 @@
 package observe
 
-import "github.com/cozystack/etcd-operator/internal/resource"
+import "github.com/cozystack/etcd-operator/internal/intent"
 
 // keepPatchOfMembers keeps a cluster with scheduled patches from going back to spec.version after its status was lost. Members that have
 // never run do not count, so that a mistyped version of a new cluster can be corrected.
@@ -11,7 +11,7 @@ func (s *State) keepPatchOfMembers() {
 	}
 	for _, m := range s.Members {
 		if m.Object.Spec.Removal == nil && m.Object.Status.Incarnation != nil {
-			c.Spec.Version = resource.RaiseToPatch(c, c.Spec.Version, m.Object.Spec.Version)
+			c.Spec.Version = intent.RaiseToPatch(c, c.Spec.Version, m.Object.Spec.Version)
 		}
 	}
 }

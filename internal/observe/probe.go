@@ -14,8 +14,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // How long a member may take to respond. A member that is still starting accepts connections before it can respond, and
@@ -268,7 +270,7 @@ func (s *State) matchListEntries() {
 		for i := range s.MemberList.Members {
 			entry := &s.MemberList.Members[i]
 			switch {
-			case len(entry.PeerURLs) == 1 && entry.PeerURLs[0] == resource.PeerURLOf(m.Object):
+			case len(entry.PeerURLs) == 1 && entry.PeerURLs[0] == intent.PeerURLOf(m.Object):
 				m.Entry = entry
 			case m.Entry == nil && id != 0 && entry.ID == id:
 				m.Entry = entry
@@ -293,7 +295,7 @@ func runningEtcdOf(p *corev1.Pod) *corev1.ContainerStateRunning {
 	if p == nil || (p.DeletionTimestamp != nil && p.Status.Phase != corev1.PodRunning) {
 		return nil
 	}
-	if c := resource.EtcdStatus(p); c != nil {
+	if c := memberpod.EtcdStatus(p); c != nil {
 		return c.State.Running
 	}
 	return nil
@@ -301,7 +303,7 @@ func runningEtcdOf(p *corev1.Pod) *corev1.ContainerStateRunning {
 
 // MetricsPort returns how to reach the metrics of a member.
 func MetricsPort(m *v1alpha2.EtcdMember) etcd.Target {
-	return etcd.Target{Endpoint: resource.MetricsURL(m), Pod: PodOf(m)}
+	return etcd.Target{Endpoint: identity.MetricsURL(m), Pod: PodOf(m)}
 }
 
 // PodOf returns the Pod of a member. Connections go there, whatever a URL of the member says.

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -90,7 +91,7 @@ func (o *Observer) readRecovery(ctx context.Context, from client.Reader, s *Stat
 func (ro *RecoveryObserver) buildRecovery(now time.Time) model.Recovery {
 	r := model.Recovery{
 		Voters: ro.possibleVoters(), Leftovers: ro.leftovers(now), Reuse: ro.buildReuse(), UnusedDirectories: ro.unusedData(now),
-		Prepared: ro.preparedCopies(), IsInitial: resource.IsInitialRestore(ro.cluster),
+		Prepared: ro.preparedCopies(), IsInitial: intent.IsInitialRestore(ro.cluster),
 	}
 	r.Requested, r.Inactive = ro.validateRequest(now)
 	for _, source := range ro.Sources {
@@ -109,9 +110,9 @@ func (ro *RecoveryObserver) buildRecovery(now time.Time) model.Recovery {
 		}
 	}
 	r.Successor = ro.buildSuccessor(now)
-	active := resource.ActiveRecovery(ro.cluster)
+	active := intent.ActiveRecovery(ro.cluster)
 	if active == nil {
-		recorded := resource.PreparationOf(&ro.cluster.Status)
+		recorded := intent.PreparationOf(&ro.cluster.Status)
 		r.Preparation = model.Preparation{State: model.PreparationState(recorded.State), Message: recorded.Message}
 		return r
 	}
@@ -143,23 +144,23 @@ func (ro *RecoveryObserver) validateRequest(now time.Time) (requested bool, inac
 }
 
 func (ro *RecoveryObserver) tokenProblem(asked *v1alpha2.RecoverySpec, now time.Time) string {
-	kind, number, ok := resource.ParseRecoveryToken(asked.Token, ro.cluster.UID)
+	kind, number, ok := intent.ParseRecoveryToken(asked.Token, ro.cluster.UID)
 	switch loss := ro.cluster.Status.QuorumLoss; {
 	case asked.Cancel:
 		return "it is cancelled"
-	case resource.IsStandby(ro.cluster):
+	case intent.IsStandby(ro.cluster):
 		return "the cluster is a standby: remove the request, or it takes effect after the promotion"
-	case !ok, kind == resource.InitialToken:
+	case !ok, kind == intent.InitialToken:
 		return "its token is for an EtcdCluster with another UID"
-	case kind == resource.QuorumToken && (loss == nil || loss.Token != asked.Token):
+	case kind == intent.QuorumToken && (loss == nil || loss.Token != asked.Token):
 		return "its token is for an earlier loss of quorum, or for data that can no longer be used"
-	case kind == resource.QuorumToken:
+	case kind == intent.QuorumToken:
 		return ""
 	case ro.cluster.Status.ObservedGeneration == 0:
 		return "the status may be lost, so its token may have been used"
-	case number <= resource.LastRecoveryNumber(ro.cluster):
+	case number <= intent.LastRecoveryNumber(ro.cluster):
 		return fmt.Sprintf("its token is older than the last request, so remove it; a number above %d would replace the data again",
-			resource.LastRecoveryNumber(ro.cluster))
+			intent.LastRecoveryNumber(ro.cluster))
 	case number > now.Add(clockSkew).Unix():
 		return "the number in its token is a time more than a day ahead"
 	}
@@ -176,27 +177,27 @@ func RecoveryTimeout(c *v1alpha2.EtcdCluster, request v1alpha2.RecoverySpec) tim
 
 // ExtraRestoreTime returns how much longer than usual a restore of c may take.
 func ExtraRestoreTime(c *v1alpha2.EtcdCluster) time.Duration {
-	quota := resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c))
+	quota := intent.Quota(intent.OptionsOf(c), intent.NewVolumeSize(c))
 	return bootstrap.ExtraRestoreTime(quota - v1alpha2.DefaultQuotaBackendBytes)
 }
 
 // buildConfirmation returns what the user has confirmed for the active recovery, and whether that is still valid.
 func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now time.Time) model.Confirmation {
-	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
+	kind, _, _ := intent.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
 	c := model.Confirmation{
-		ConfirmedLoss:   LossBoundOf(resource.RecoveryDataOf(r)),
-		AfterQuorumLoss: kind == resource.QuorumToken,
-		HasDataSource:   resource.HasDataSource(r.Request),
-		Expired:         now.After(resource.RecoveryDeadline(r, recovery.ConfirmationTimeout, now).Time),
+		ConfirmedLoss:   LossBoundOf(intent.RecoveryDataOf(r)),
+		AfterQuorumLoss: kind == intent.QuorumToken,
+		HasDataSource:   intent.HasDataSource(r.Request),
+		Expired:         now.After(intent.RecoveryDeadline(r, recovery.ConfirmationTimeout, now).Time),
 	}
-	c.NodesOff, c.Force = resource.RecoveryConfirmation(ro.cluster)
+	c.NodesOff, c.Force = intent.RecoveryConfirmation(ro.cluster)
 	asked := ro.cluster.Spec.Recovery
 	isInSpec := asked != nil && asked.Token == r.Request.Token
-	c.Canceled = !isInSpec || asked.Cancel || !resource.HasSameDataSource(*asked, r.Request)
+	c.Canceled = !isInSpec || asked.Cancel || !intent.HasSameDataSource(*asked, r.Request)
 	switch {
-	case resource.AwaitsInitialRestore(ro.cluster): // the user may have chosen other volumes since
+	case intent.AwaitsInitialRestore(ro.cluster): // the user may have chosen other volumes since
 		c.ConfirmedLoss = model.LossBound{}
-	case resource.IsIrreversible(r): // the chosen data is the only source now
+	case intent.IsIrreversible(r): // the chosen data is the only source now
 		c.ConfirmedLoss.Complete = false
 	}
 	return c
@@ -236,13 +237,13 @@ func (ro *RecoveryObserver) possibleVoters() int {
 	if ro.memberList != nil {
 		return ro.voters
 	}
-	n := len(ro.orphans) + len(resource.ListedExternalMembers(ro.cluster))
+	n := len(ro.orphans) + len(intent.ListedExternalMembers(ro.cluster))
 	for _, m := range ro.members {
 		if !isRemoved(m.Object) && (wasVoter(m) || m.Object.Status.Incarnation != nil) {
 			n++
 		}
 	}
-	if r := resource.ActiveRecovery(ro.cluster); r != nil && r.Phase == v1alpha2.RecoveryStopping && r.LostSince == nil {
+	if r := intent.ActiveRecovery(ro.cluster); r != nil && r.Phase == v1alpha2.RecoveryStopping && r.LostSince == nil {
 		return n // the member list was readable until the members stopped, so every voter is known
 	}
 	return max(n, int(ro.cluster.Status.LastReplicas))

@@ -8,7 +8,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/recovery"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -28,7 +31,7 @@ func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 	}
 	source.senderPod = ro.findPod(resource.InspectionPodName(ro.cluster, source.Name, source.InUse))
 	source.inspectionPod = cmp.Or(source.senderPod, ro.currentPreview(source))
-	if resource.HasSpeculativeSuccessor(ro.cluster) {
+	if intent.HasSpeculativeSuccessor(ro.cluster) {
 		source.senderPod = ro.findPod(resource.SenderPodName(ro.cluster, source.Name))
 	}
 	source.setDelay(source.senderPod)
@@ -51,7 +54,7 @@ func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 
 // currentPreview returns the inspection Pod from before the request, if it still counts.
 func (ro *RecoveryObserver) currentPreview(source *RecoverySource) *corev1.Pod {
-	r := resource.ActiveRecovery(ro.cluster)
+	r := intent.ActiveRecovery(ro.cluster)
 	pod := ro.findPod(resource.PreviewPodName(ro.cluster, source.Name))
 	m := findMember(ro.membersAndSpares, source.Member)
 	if r == nil || pod == nil || m == nil || !source.InUse {
@@ -63,7 +66,7 @@ func (ro *RecoveryObserver) currentPreview(source *RecoverySource) *corev1.Pod {
 		State:            result.State,
 		AgeAtRequest:     r.StartedAt.Sub(pod.CreationTimestamp.Time),
 		MemberResponds:   cmp.Or(m.Probe.Status, m.survivorStatus) != nil,
-		IsOfSpare:        resource.IsSpare(m.Object),
+		IsOfSpare:        intent.IsSpare(m.Object),
 		IsOtherConfirmed: r.Data != nil && r.Data.Name != source.Name,
 	}
 	if !preview.IsCurrent() {
@@ -76,7 +79,7 @@ func (ro *RecoveryObserver) currentPreview(source *RecoverySource) *corev1.Pod {
 // again when the member has stopped.
 func (ro *RecoveryObserver) isPreviewOutdated(source *RecoverySource) bool {
 	m := findMember(ro.membersAndSpares, source.Member)
-	if resource.ActiveRecovery(ro.cluster) != nil || source.inspectionPod == nil || m == nil {
+	if intent.ActiveRecovery(ro.cluster) != nil || source.inspectionPod == nil || m == nil {
 		return false
 	}
 	f := m.Object.Status.Failure
@@ -84,7 +87,7 @@ func (ro *RecoveryObserver) isPreviewOutdated(source *RecoverySource) bool {
 }
 
 func (s *RecoverySource) setDelay(pod *corev1.Pod) {
-	if pod == nil || resource.HasEnded(pod) {
+	if pod == nil || memberpod.HasEnded(pod) {
 		return
 	}
 	if why := podDelay(pod, resource.LastInspectionContainer(pod)); why != "" {
@@ -104,8 +107,8 @@ func (ro *RecoveryObserver) setSender(source *RecoverySource) {
 	}
 	source.Sender = model.SenderReady
 	source.Address = task.Sender{
-		Name: pod.Name, Address: net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resource.PeerPort)), Source: source.Name,
-		InUse: source.InUse && !resource.HasSpeculativeSuccessor(ro.cluster),
+		Name: pod.Name, Address: net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(identity.PeerPort)), Source: source.Name,
+		InUse: source.InUse && !intent.HasSpeculativeSuccessor(ro.cluster),
 	}
 	if to := ro.SuccessorPod(); to != nil && resource.SenderOf(to) == source.Address {
 		source.Sender = model.SenderKnown

@@ -9,24 +9,27 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // A successor's PVC is a copy of the cluster's data from the moment that it is created. It records the position of its source, so it stays
 // a data source without its Pod and without the status. If it may be the newest copy, the planner sets it aside instead of deleting it.
 
 // RecordForCopyOf returns the record of a PVC that a successor restores source on. For unrelated data, it has only the name.
-func (ro *RecoveryObserver) RecordForCopyOf(source model.DataSource) resource.DataRecord {
+func (ro *RecoveryObserver) RecordForCopyOf(source model.DataSource) storage.DataRecord {
 	id := ro.cluster.Status.ClusterID
-	r := resource.ActiveRecovery(ro.cluster)
-	if id == "" || (r != nil && resource.HasDataSource(r.Request) && source.ClusterID != id) {
-		return resource.DataRecord{Restored: resource.RestoredData{From: source.Name}}
+	r := intent.ActiveRecovery(ro.cluster)
+	if id == "" || (r != nil && intent.HasDataSource(r.Request) && source.ClusterID != id) {
+		return storage.DataRecord{Restored: storage.RestoredData{From: source.Name}}
 	}
 	record := inventory.RecordOf(source.Mark)
-	record.Restored = resource.RestoredData{
+	record.Restored = storage.RestoredData{
 		From: source.Name, ClusterID: id, Revision: source.Revision, CurrentAt: source.CurrentAt.UTC().Truncate(time.Second),
 	}
 	if source.Original != "" { // any other WAL may still grow
@@ -38,15 +41,15 @@ func (ro *RecoveryObserver) RecordForCopyOf(source model.DataSource) resource.Da
 
 // IsChosen reports whether a user has named only this source, or only its group.
 func (ro *RecoveryObserver) IsChosen(source *RecoverySource) bool {
-	r := resource.ActiveRecovery(ro.cluster)
-	isOnlyOne := r != nil && resource.HasDataSource(r.Request) && len(ro.Sources) == 1
+	r := intent.ActiveRecovery(ro.cluster)
+	isOnlyOne := r != nil && intent.HasDataSource(r.Request) && len(ro.Sources) == 1
 	return isOnlyOne || !source.IsSound() // the planner uses no other unsound source
 }
 
 // currentRecord returns the record of a successor's PVC, with what its Pod and its original show now.
-func (ro *RecoveryObserver) currentRecord(pvc *corev1.PersistentVolumeClaim) resource.DataRecord {
-	record := resource.DataRecordOf(pvc)
-	if record == (resource.DataRecord{}) && pvc == ro.ownPVCOfSuccessor() && resource.HasSpeculativeSuccessor(ro.cluster) {
+func (ro *RecoveryObserver) currentRecord(pvc *corev1.PersistentVolumeClaim) storage.DataRecord {
+	record := storage.DataRecordOf(pvc)
+	if record == (storage.DataRecord{}) && pvc == ro.ownPVCOfSuccessor() && intent.HasSpeculativeSuccessor(ro.cluster) {
 		record = ro.recordFromStatus()
 	}
 	if pod := ro.SuccessorPod(); pvc == ro.ownPVCOfSuccessor() && pod != nil && !record.Restored.Opened {
@@ -61,10 +64,10 @@ func (ro *RecoveryObserver) currentRecord(pvc *corev1.PersistentVolumeClaim) res
 }
 
 // recordFromStatus stands in for a missing record: a speculative successor copies the data that the status offers.
-func (ro *RecoveryObserver) recordFromStatus() resource.DataRecord {
+func (ro *RecoveryObserver) recordFromStatus() storage.DataRecord {
 	offered := ptr.Deref(ro.cluster.Status.QuorumLoss, v1alpha2.QuorumLossStatus{}).Data
 	if offered == nil {
-		return resource.DataRecord{}
+		return storage.DataRecord{}
 	}
 	at := model.Position{ClusterID: offered.ClusterID, Revision: offered.Revision, CurrentAt: LossBoundOf(offered).CurrentAt}
 	mark := copies.Mark{Trust: copies.Trust(offered.Trust), Group: offered.Group}
@@ -72,7 +75,7 @@ func (ro *RecoveryObserver) recordFromStatus() resource.DataRecord {
 }
 
 // recordOfPod adds what the Pod restores. A request may have changed the source since the PVC was created.
-func (ro *RecoveryObserver) recordOfPod(record resource.DataRecord, pod *corev1.Pod) resource.DataRecord {
+func (ro *RecoveryObserver) recordOfPod(record storage.DataRecord, pod *corev1.Pod) storage.DataRecord {
 	given, _ := resource.SuccessorPlanOf(pod)
 	source := model.DataSource{Name: cmp.Or(given.Source, resource.SenderOf(pod).Source)}
 	if found := ro.FindRecoverySource(source.Name); found != nil {
@@ -104,17 +107,17 @@ func (ro *RecoveryObserver) memberWithVolume(name string) *Member {
 // preparedPVCs returns the PVCs of successors, and those that were set aside since the cluster got its ID.
 func (ro *RecoveryObserver) preparedPVCs() []*corev1.PersistentVolumeClaim {
 	return slices.DeleteFunc(slices.Concat(ro.successorPVCs, ro.setAside), func(pvc *corev1.PersistentVolumeClaim) bool {
-		isPrepared := resource.IsSuccessor(pvc) || ro.hasCurrentHistory(resource.DataRecordOf(pvc))
+		isPrepared := identity.IsSuccessor(pvc) || ro.hasCurrentHistory(storage.DataRecordOf(pvc))
 		return !isPrepared || pvc.DeletionTimestamp != nil || ro.isUsedByMember(pvc)
 	})
 }
 
-func (ro *RecoveryObserver) hasCurrentHistory(r resource.DataRecord) bool {
+func (ro *RecoveryObserver) hasCurrentHistory(r storage.DataRecord) bool {
 	return r.IsRestored() && r.Restored.ClusterID == ro.cluster.Status.ClusterID
 }
 
 // describeCopy adds what the record of a volume says.
-func (ro *RecoveryObserver) describeCopy(s *model.DataSource, record resource.DataRecord) {
+func (ro *RecoveryObserver) describeCopy(s *model.DataSource, record storage.DataRecord) {
 	s.Mark = inventory.MarkOf(record)
 	if !record.IsRestored() {
 		return
@@ -164,12 +167,12 @@ func (ro *RecoveryObserver) stateOfPrepared(s model.DataSource) model.ReadingSta
 
 // isLeftoverPVC reports whether neither the successor nor a request needs a prepared PVC.
 func (ro *RecoveryObserver) isLeftoverPVC(pvc *corev1.PersistentVolumeClaim) bool {
-	if resource.IsSuccessor(pvc) {
-		return pvc.Name != resource.PVCName(resource.SuccessorName(ro.cluster))
+	if identity.IsSuccessor(pvc) {
+		return pvc.Name != identity.PVCName(intent.SuccessorName(ro.cluster))
 	}
 	own := ro.SuccessorPVC()
-	isCopiedOrShared := own != nil && (own == pvc || resource.DataRecordOf(own).Restored.From == pvc.Name)
-	r := resource.ActiveRecovery(ro.cluster)
+	isCopiedOrShared := own != nil && (own == pvc || storage.DataRecordOf(own).Restored.From == pvc.Name)
+	r := intent.ActiveRecovery(ro.cluster)
 	isNamed := r != nil && (ro.confirmedData().Name == pvc.Name || slices.Contains(r.Request.Volumes, pvc.Name))
-	return !isCopiedOrShared && !isNamed && !resource.HasPreviousData(pvc)
+	return !isCopiedOrShared && !isNamed && !storage.HasPreviousData(pvc)
 }

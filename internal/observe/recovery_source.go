@@ -13,10 +13,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // RecoverySource is a data source from which a recovery can rebuild the cluster: a volume, a running member, a snapshot or an archive.
@@ -42,8 +46,8 @@ func (ro *RecoveryObserver) FindRecoverySource(name string) *RecoverySource {
 
 // readRecoverySources finds the data sources, if a recovery may need them.
 func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (err error) {
-	r := resource.ActiveRecovery(s.Cluster)
-	if (r == nil && (s.MemberList != nil || s.Cluster.Status.ClusterID == "")) || resource.IsRebootstrapping(s.Cluster) {
+	r := intent.ActiveRecovery(s.Cluster)
+	if (r == nil && (s.MemberList != nil || s.Cluster.Status.ClusterID == "")) || intent.IsRebootstrapping(s.Cluster) {
 		return nil
 	}
 	if err = s.ReadSnapshots(ctx, from); err == nil {
@@ -61,8 +65,8 @@ func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (er
 
 func (ro *RecoveryObserver) addSources(ctx context.Context, from client.Reader, r *v1alpha2.RecoveryStatus) error {
 	request := r.Request
-	if resource.AwaitsInitialRestore(ro.cluster) { // the user may choose again
-		request.Volumes = append([]string{}, resource.ChosenVolumes(ro.cluster)...)
+	if intent.AwaitsInitialRestore(ro.cluster) { // the user may choose again
+		request.Volumes = append([]string{}, intent.ChosenVolumes(ro.cluster)...)
 	}
 	switch {
 	case r.Restore != nil && r.Data != nil:
@@ -133,7 +137,7 @@ func (ro *RecoveryObserver) addMemberData() {
 	for _, pvc := range ro.orphans {
 		ro.addVolume(pvc.Name, pvc.Name, "")
 	}
-	last := resource.LastRecoverySource(ro.cluster)
+	last := intent.LastRecoverySource(ro.cluster)
 	for _, pvc := range ro.setAside {
 		switch {
 		case hasVoter:
@@ -172,7 +176,7 @@ func (ro *RecoveryObserver) hasStarted(m *Member) bool {
 
 // confirmedData returns the data source that the active recovery has recorded, or the zero value.
 func (ro *RecoveryObserver) confirmedData() v1alpha2.RecoveryData {
-	if r := resource.ActiveRecovery(ro.cluster); r != nil && r.Data != nil {
+	if r := intent.ActiveRecovery(ro.cluster); r != nil && r.Data != nil {
 		return *r.Data
 	}
 	return v1alpha2.RecoveryData{}
@@ -180,7 +184,7 @@ func (ro *RecoveryObserver) confirmedData() v1alpha2.RecoveryData {
 
 // hasRun reports whether the etcd container runs in pod, or did so.
 func hasRun(pod *corev1.Pod) bool {
-	etcd := resource.EtcdStatus(pod)
+	etcd := memberpod.EtcdStatus(pod)
 	if etcd == nil {
 		return false
 	}
@@ -228,7 +232,7 @@ func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 	if at := summaryOf(ro.cluster, m).CurrentAt; at != nil {
 		source.CurrentAt = at.Time
 	}
-	if f := m.Object.Status.Failure; f != nil && resource.IsSpare(m.Object) && model.IsOutOfReach(f.Reason) {
+	if f := m.Object.Status.Failure; f != nil && intent.IsSpare(m.Object) && model.IsOutOfReach(f.Reason) {
 		source.reject(f.Message)
 	}
 }
@@ -241,18 +245,18 @@ func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) *Recovery
 		source.reject("it does not exist, or belongs to another cluster")
 		return source
 	}
-	directory = cmp.Or(directory, resource.DirectoryOf(pvc))
+	directory = cmp.Or(directory, storage.DirectoryOf(pvc))
 	source := ro.addSource(name, model.OnVolume, resource.RestoreMemberData(pvc.Name, directory))
-	record := resource.DataRecordIn(pvc, directory)
+	record := storage.DataRecordIn(pvc, directory)
 	if slices.Contains(ro.preparedPVCs(), pvc) {
 		record = ro.currentRecord(pvc)
 	}
 	ro.describeCopy(&source.DataSource, record)
-	isSetAside := func(d resource.UnusedData) bool { return d.Directory == directory && !d.SetAsideAt.IsZero() }
+	isSetAside := func(d storage.UnusedData) bool { return d.Directory == directory && !d.SetAsideAt.IsZero() }
 	switch {
-	case directory == resource.DirectoryOf(pvc):
+	case directory == storage.DirectoryOf(pvc):
 		ro.describeOwner(source, pvc)
-	case !slices.ContainsFunc(resource.UnusedDataOf(pvc), isSetAside):
+	case !slices.ContainsFunc(storage.UnusedDataOf(pvc), isSetAside):
 		source.reject("the volume has no data that was set aside in this directory")
 	case ro.findPod(resource.CleanupPodName(ro.cluster.Name, pvc.Name, directory)) != nil:
 		source.reject("it is being deleted")
@@ -275,10 +279,10 @@ func (ro *RecoveryObserver) describeOwner(source *RecoverySource, pvc *corev1.Pe
 		ro.describePreviousOwner(source, pvc)
 		return
 	}
-	if resource.IsSetAside(pvc) || resource.IsSuccessor(pvc) {
+	if storage.IsSetAside(pvc) || identity.IsSuccessor(pvc) {
 		return
 	}
-	r := resource.ActiveRecovery(ro.cluster)
+	r := intent.ActiveRecovery(ro.cluster)
 	name := pvc.Labels[v1alpha2.LabelMember]
 	source.InUse = r == nil || r.Phase == v1alpha2.RecoveryChecking || slices.Contains(ro.memberPods, name)
 	if m := findMember(ro.membersAndSpares, name); m != nil {
@@ -309,7 +313,7 @@ func (ro *RecoveryObserver) addSnapshots() {
 	hasUsable := false
 	for _, o := range ro.snapshots {
 		problem := SnapshotObstacle(ro.cluster, o)
-		isAncestor := resource.IsAncestor(ro.cluster, o)
+		isAncestor := intent.IsAncestor(ro.cluster, o)
 		isUsable := problem == "" && isAncestor && ro.marks.OfSnapshot(ro.cluster, o).IsSound()
 		if o.Status.Phase != v1alpha2.SnapshotComplete || (count >= offeredSnapshots && (hasUsable || !isUsable)) {
 			continue
@@ -320,7 +324,7 @@ func (ro *RecoveryObserver) addSnapshots() {
 			ro.addSnapshot(o)
 			continue
 		}
-		other := resource.SnapshotData(ro.cluster, o)
+		other := storage.SnapshotData(ro.cluster, o)
 		other.Problem = problem
 		ro.OtherSnapshots = append(ro.OtherSnapshots, other)
 	}
@@ -329,7 +333,7 @@ func (ro *RecoveryObserver) addSnapshots() {
 func (ro *RecoveryObserver) addSnapshot(o *v1alpha2.EtcdSnapshot) {
 	at := &v1alpha2.MemberRestore{Snapshot: o.Name, Source: task.LocationOf(o), Artifact: o.Status.Artifact.DeepCopy()}
 	source := ro.addSource(o.Name, model.InSnapshot, at)
-	data := resource.SnapshotData(ro.cluster, o)
+	data := storage.SnapshotData(ro.cluster, o)
 	source.ClusterID = data.ClusterID
 	source.Revision = data.Revision
 	source.Mark = ro.marks.OfSnapshot(ro.cluster, o)

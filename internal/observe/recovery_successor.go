@@ -15,11 +15,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/recovery"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // The successor is the member that a recovery bootstraps the new cluster from. Its Pod restores and checks the data before it has an
@@ -34,31 +38,31 @@ type successorState struct {
 
 // SuccessorPod returns the successor's Pod until its EtcdMember adopts it. Otherwise it returns nil.
 func (ro *RecoveryObserver) SuccessorPod() *corev1.Pod {
-	return ro.findPod(resource.SuccessorName(ro.cluster))
+	return ro.findPod(intent.SuccessorName(ro.cluster))
 }
 
 // SuccessorPVC returns the volume of the recorded successor, or nil.
 func (ro *RecoveryObserver) SuccessorPVC() *corev1.PersistentVolumeClaim {
-	if record := resource.SuccessorOf(ro.cluster); record != nil && record.Beside != "" {
+	if record := intent.SuccessorOf(ro.cluster); record != nil && record.Beside != "" {
 		return findNamed(ro.pvcs, record.Beside)
 	}
 	return ro.ownPVCOfSuccessor()
 }
 
 func (ro *RecoveryObserver) ownPVCOfSuccessor() *corev1.PersistentVolumeClaim {
-	return findNamed(ro.successorPVCs, resource.PVCName(resource.SuccessorName(ro.cluster)))
+	return findNamed(ro.successorPVCs, identity.PVCName(intent.SuccessorName(ro.cluster)))
 }
 
 // SuccessorMember returns the EtcdMember that the recorded successor would get now.
 func (ro *RecoveryObserver) SuccessorMember() *v1alpha2.EtcdMember {
-	return resource.SuccessorMember(ro.cluster, findNamed(ro.pvcs, resource.SuccessorOf(ro.cluster).Beside))
+	return resource.SuccessorMember(ro.cluster, findNamed(ro.pvcs, intent.SuccessorOf(ro.cluster).Beside))
 }
 
 // RestoredAccess returns how a recovery must change authentication in the restored data, so that the operator has access afterwards. root
 // is the resource version of the Secret with the password.
 func (ro *RecoveryObserver) RestoredAccess(from *v1alpha2.MemberRestore) (access v1alpha2.RestoredAccess, root string) {
 	auth := ro.cluster.Spec.Auth
-	if resource.IsInitialRestore(ro.cluster) { // the member enables authentication as in any new cluster
+	if intent.IsInitialRestore(ro.cluster) { // the member enables authentication as in any new cluster
 		return "", ro.rootVersion
 	}
 	if auth == nil && (from.MemberData || from.Source == v1alpha2.SnapshotLocation{}) { // the cluster's own data stays as it is
@@ -72,7 +76,7 @@ func (ro *RecoveryObserver) RestoredAccess(from *v1alpha2.MemberRestore) (access
 }
 
 func (o *Observer) readSuccessor(ctx context.Context, from client.Reader, ro *RecoveryObserver) error {
-	if resource.SuccessorName(ro.cluster) == "" {
+	if intent.SuccessorName(ro.cluster) == "" {
 		return nil
 	}
 	if ro.loginError != nil && !apierrors.IsForbidden(ro.loginError) { // otherwise the successor would seem to need no password
@@ -100,16 +104,16 @@ func (o *Observer) isNodeDown(ctx context.Context, name string) bool {
 }
 
 func (ro *RecoveryObserver) buildSuccessor(now time.Time) model.Successor {
-	record := resource.SuccessorOf(ro.cluster)
+	record := intent.SuccessorOf(ro.cluster)
 	if record == nil {
 		return model.Successor{}
 	}
 	m := ro.SuccessorMember()
 	pod := ro.SuccessorPod()
 	n := model.Successor{State: model.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), SharedVolume: record.Beside}
-	n.UsesLastGoodSettings = resource.SuccessorUsesLastGood(ro.cluster)
+	n.UsesLastGoodSettings = intent.SuccessorUsesLastGood(ro.cluster)
 	n.Speculative = record.Speculative
-	n.Volume = resource.PVCName(m.Name)
+	n.Volume = identity.PVCName(m.Name)
 	n.HasAlternative = ro.hasUntestedSettings()
 	inMemory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if !inMemory {
@@ -140,21 +144,21 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) model.Successor {
 // hasUntestedSettings reports whether the spec differs from the last known good template, which a successor can fall back to.
 func (ro *RecoveryObserver) hasUntestedSettings() bool {
 	recorded := ro.cluster.Status.Template
-	requested := resource.Template(resource.WithoutFailedSettings(ro.cluster))
-	return recorded != nil && resource.TemplateHash(*recorded) != resource.TemplateHash(requested)
+	requested := intent.Template(intent.WithoutFailedSettings(ro.cluster))
+	return recorded != nil && intent.TemplateHash(*recorded) != intent.TemplateHash(requested)
 }
 
 func (ro *RecoveryObserver) hasSuccessorVolume(record *v1alpha2.RecoverySuccessor) bool {
-	isSuccessorDirectory := func(d resource.UnusedData) bool { return d.Directory == resource.SharedDirectory(record.Ordinal) }
+	isSuccessorDirectory := func(d storage.UnusedData) bool { return d.Directory == storage.SharedDirectory(record.Ordinal) }
 	pvc := ro.SuccessorPVC()
-	return pvc != nil && (record.Beside == "" || slices.ContainsFunc(resource.UnusedDataOf(pvc), isSuccessorDirectory))
+	return pvc != nil && (record.Beside == "" || slices.ContainsFunc(storage.UnusedDataOf(pvc), isSuccessorDirectory))
 }
 
 // lostPart returns what the successor has lost: "volume", "Pod", "node", or an empty string.
 func (ro *RecoveryObserver) lostPart(record *v1alpha2.RecoverySuccessor) string {
 	pod := ro.SuccessorPod()
 	pvc := ro.SuccessorPVC()
-	hadVolume := record.Beside != "" || (pod != nil && len(resource.PVCsOf(pod)) > 0)
+	hadVolume := record.Beside != "" || (pod != nil && len(memberpod.PVCsOf(pod)) > 0)
 	switch {
 	case pvc == nil && hadVolume, pvc != nil && pvc.DeletionTimestamp != nil:
 		return "volume"
@@ -186,12 +190,12 @@ func (ro *RecoveryObserver) compareSuccessorPod(pod *corev1.Pod, wanted *v1alpha
 	given := &v1alpha2.EtcdMember{Spec: p.Member}
 	access, root := ro.RestoredAccess(given.Spec.Restore)
 	// Once the members have stopped, a running successor is kept even if the spec has changed. A normal rollout follows later.
-	keepsTemplate := isRunning(pod) && (resource.IsStoppingMembers(ro.cluster) || resource.IsRebootstrapping(ro.cluster))
+	keepsTemplate := isRunning(pod) && (intent.IsStoppingMembers(ro.cluster) || intent.IsRebootstrapping(ro.cluster))
 	hasOtherAccess := access != given.Spec.Restore.Access || root != p.Root || given.Spec.InitialAuth != wanted.Spec.InitialAuth
 	hasOtherTLS := given.Spec.PeerURL != wanted.Spec.PeerURL || !equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS)
-	needsOtherTemplate := !keepsTemplate && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
+	needsOtherTemplate := !keepsTemplate && !equality.Semantic.DeepEqual(intent.TemplateOf(given), intent.TemplateOf(wanted))
 	// The members may serve while the successor restores. Their clients must not see the revision go back.
-	isOvertaken := !resource.IsRebootstrapping(ro.cluster) && ro.cluster.Status.HighestRevision > given.Spec.Restore.MinRevision
+	isOvertaken := !intent.IsRebootstrapping(ro.cluster) && ro.cluster.Status.HighestRevision > given.Spec.Restore.MinRevision
 	return p.Source, isOvertaken || hasOtherAccess || !p.Describes(wanted) || hasOtherTLS || needsOtherTemplate
 }
 
@@ -203,13 +207,13 @@ func (ro *RecoveryObserver) hasOutdatedSnapshot(pod *corev1.Pod) bool {
 			return false
 		}
 		return !equality.Semantic.DeepEqual(s.Restore.Artifact, p.Member.Restore.Artifact) ||
-			!slices.Equal(p.RemovedUsers, resource.RemovedUsers(ro.cluster))
+			!slices.Equal(p.RemovedUsers, intent.RemovedUsers(ro.cluster))
 	})
 }
 
 // fetchedCopy returns where the WAL in the successor's copy ended. That is unknown after a restart of its node.
 func fetchedCopy(pod *corev1.Pod) model.DataSource {
-	m := task.ParseReport(kube.ResultOf(pod, resource.FetchContainer).Exit.Message).Member
+	m := task.ParseReport(kube.ResultOf(pod, memberpod.FetchContainer).Exit.Message).Member
 	if m == nil {
 		return model.DataSource{}
 	}
@@ -219,18 +223,18 @@ func fetchedCopy(pod *corev1.Pod) model.DataSource {
 
 // setProgress sets the state of a successor from the container statuses of its Pod.
 func setProgress(n *model.Successor, pod *corev1.Pod) {
-	n.Problem = podDelay(pod, resource.EtcdContainer)
+	n.Problem = podDelay(pod, memberpod.EtcdContainer)
 	n.Lacks = shortageOf(pod)
 	switch {
-	case resource.HasEnded(pod):
+	case memberpod.HasEnded(pod):
 		n.State = model.SuccessorFailed
 		n.Problem = OneLine("the Pod " + pod.Name + " has terminated: " + pod.Status.Reason + " " + pod.Status.Message)
 		return
 	case isRunning(pod):
 		n.State = model.SuccessorVerified
-	case kube.ResultOf(pod, resource.FetchContainer).Succeeded():
+	case kube.ResultOf(pod, memberpod.FetchContainer).Succeeded():
 		n.State = model.SuccessorRestoring
-	case kube.ResultOf(pod, resource.SettingsContainer).Succeeded(), kube.ResultOf(pod, resource.FetchContainer).State == kube.Running:
+	case kube.ResultOf(pod, memberpod.SettingsContainer).Succeeded(), kube.ResultOf(pod, memberpod.FetchContainer).State == kube.Running:
 		n.State = model.SuccessorFetching
 	default:
 		n.State = model.SuccessorStarting
@@ -289,5 +293,5 @@ func (ro *RecoveryObserver) shareableVolumes(record *v1alpha2.RecoverySuccessor)
 // isUnreadSpare reports whether m is a spare whose data the recovery has not read. It may never stop, and so never release its volume.
 func (ro *RecoveryObserver) isUnreadSpare(m *Member) bool {
 	isRead := func(r *RecoverySource) bool { return r.Member == m.Object.Name && r.State == model.Read }
-	return resource.IsSpare(m.Object) && !slices.ContainsFunc(ro.Sources, isRead)
+	return intent.IsSpare(m.Object) && !slices.ContainsFunc(ro.Sources, isRead)
 }

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -101,7 +102,7 @@ func TestVolumesWithoutMembersCountAsPresentData(t *testing.T) {
 func TestSilentMemberWithoutARecordIsASourceOnlyIfItMayHaveData(t *testing.T) {
 	ended := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}
 	hasStatus := func(etcd corev1.ContainerStatus) *corev1.Pod {
-		etcd.Name = resource.EtcdContainer
+		etcd.Name = memberpod.EtcdContainer
 		return &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{etcd}}}
 	}
 	for name, c := range map[string]struct {

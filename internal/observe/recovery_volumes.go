@@ -12,10 +12,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/recovery"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // This file observes what a recovery leaves behind: helper Pods, volumes that new members can reuse, and unused data directories.
@@ -45,7 +49,7 @@ func (ro *RecoveryObserver) podsOfMembers() (pods []*corev1.Pod) {
 
 // isDisplaced reports whether a recovery Pod and a member need the same volume on different nodes. One of the two could never start.
 func (ro *RecoveryObserver) isDisplaced(pod *corev1.Pod) bool {
-	if pod == nil || pod.Spec.NodeName == "" || resource.HasEnded(pod) {
+	if pod == nil || pod.Spec.NodeName == "" || memberpod.HasEnded(pod) {
 		return false
 	}
 	node := resource.VolumeNode(pod, ro.podsOfMembers())
@@ -77,7 +81,7 @@ func (ro *RecoveryObserver) leftovers(now time.Time) (all []model.Leftover) {
 
 // isUsedByMember reports whether an EtcdMember names a volume, whatever its labels say.
 func (ro *RecoveryObserver) isUsedByMember(pvc *corev1.PersistentVolumeClaim) bool {
-	return slices.ContainsFunc(ro.members, func(m *Member) bool { return resource.PVCNameOf(m.Object) == pvc.Name })
+	return slices.ContainsFunc(ro.members, func(m *Member) bool { return identity.PVCNameOf(m.Object) == pvc.Name })
 }
 
 func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) recovery.Pod {
@@ -86,8 +90,8 @@ func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) recovery
 		p.EndOverdueFor = timeSince(pod.DeletionTimestamp.Time, now)
 	}
 	switch {
-	case resource.IsSuccessor(pod):
-		p.HasWork = pod.Name == resource.SuccessorName(ro.cluster) || findMember(ro.membersAndSpares, pod.Name) != nil
+	case identity.IsSuccessor(pod):
+		p.HasWork = pod.Name == intent.SuccessorName(ro.cluster) || findMember(ro.membersAndSpares, pod.Name) != nil
 	case resource.IsInspectionPod(pod):
 		p.HasWork = ro.needsInspectionPod(pod)
 		p.Displaced = ro.isDisplaced(pod)
@@ -104,7 +108,7 @@ func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) recovery
 // a completed Pod would block.
 func (ro *RecoveryObserver) needsCleanupPod(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(ro.pvcs, func(pvc *corev1.PersistentVolumeClaim) bool {
-		return pvc.DeletionTimestamp == nil && slices.ContainsFunc(resource.UnusedDataOf(pvc), func(d resource.UnusedData) bool {
+		return pvc.DeletionTimestamp == nil && slices.ContainsFunc(storage.UnusedDataOf(pvc), func(d storage.UnusedData) bool {
 			return pod.Name == resource.CleanupPodName(ro.cluster.Name, pvc.Name, d.Directory)
 		})
 	})
@@ -140,7 +144,7 @@ func (ro *RecoveryObserver) needsInspectionPod(pod *corev1.Pod) bool {
 // unusedData returns the data directories that no member uses, and that a cleanup Pod could reach now.
 func (ro *RecoveryObserver) unusedData(now time.Time) (all []model.UnusedData) {
 	for _, pvc := range ro.pvcs {
-		for _, d := range resource.UnusedDataOf(pvc) {
+		for _, d := range storage.UnusedDataOf(pvc) {
 			if !ro.canCleanUp(pvc, d) {
 				continue
 			}
@@ -163,47 +167,47 @@ func (ro *RecoveryObserver) unusedData(now time.Time) (all []model.UnusedData) {
 
 func (ro *RecoveryObserver) isUsedWithoutSELinuxLevel(pvc *corev1.PersistentVolumeClaim) bool {
 	return slices.ContainsFunc(ro.membersAndSpares, func(m *Member) bool {
-		return resource.PVCNameOf(m.Object) == pvc.Name && resource.LacksSELinuxLevel(m.Pod, m.Node)
+		return identity.PVCNameOf(m.Object) == pvc.Name && resource.LacksSELinuxLevel(m.Pod, m.Node)
 	})
 }
 
 // canCleanUp reports whether a cleanup Pod can run for d. That requires that no successor uses the volume. If a member uses it, the
 // member's Pod must be scheduled, so that the cleanup Pod can run on the same node.
-func (ro *RecoveryObserver) canCleanUp(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
-	r := resource.ActiveRecovery(ro.cluster)
-	if r != nil && r.Successor != nil && d.Directory == resource.SharedDirectory(r.Successor.Ordinal) {
+func (ro *RecoveryObserver) canCleanUp(pvc *corev1.PersistentVolumeClaim, d storage.UnusedData) bool {
+	r := intent.ActiveRecovery(ro.cluster)
+	if r != nil && r.Successor != nil && d.Directory == storage.SharedDirectory(r.Successor.Ordinal) {
 		return false
 	}
 	isWriter := func(pod *corev1.Pod) bool {
-		return resource.IsSuccessor(pod) && slices.Contains(resource.PVCsOf(pod), pvc.Name)
+		return identity.IsSuccessor(pod) && slices.Contains(memberpod.PVCsOf(pod), pvc.Name)
 	}
 	isUnscheduled := func(m *Member) bool {
-		return resource.PVCNameOf(m.Object) == pvc.Name && (m.PVC == nil || m.Pod == nil || m.Pod.Spec.NodeName == "")
+		return identity.PVCNameOf(m.Object) == pvc.Name && (m.PVC == nil || m.Pod == nil || m.Pod.Spec.NodeName == "")
 	}
 	return pvc.DeletionTimestamp == nil && !slices.ContainsFunc(ro.recoveryPods, isWriter) && !slices.ContainsFunc(ro.members, isUnscheduled)
 }
 
 // hasLeaderCopy reports whether d is redundant: the last recovery set it aside, and the old leader's data still exists on another PVC.
-func (ro *RecoveryObserver) hasLeaderCopy(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
+func (ro *RecoveryObserver) hasLeaderCopy(pvc *corev1.PersistentVolumeClaim, d storage.UnusedData) bool {
 	r := ro.cluster.Status.Recovery
-	if r == nil || !resource.IsIrreversible(r) || r.LeaderVolume == pvc.Name || d.SetAsideAt.Before(r.StartedAt.Time) {
+	if r == nil || !intent.IsIrreversible(r) || r.LeaderVolume == pvc.Name || d.SetAsideAt.Before(r.StartedAt.Time) {
 		return false
 	}
 	leader := findNamed(ro.pvcs, r.LeaderVolume)
-	isSame := func(o resource.UnusedData) bool { return o.ClusterToken == d.ClusterToken }
+	isSame := func(o storage.UnusedData) bool { return o.ClusterToken == d.ClusterToken }
 	return leader != nil && isUsablePVC(leader) && d.ClusterToken != "" &&
-		(leader.Annotations[v1alpha2.AnnotationClusterToken] == d.ClusterToken || slices.ContainsFunc(resource.UnusedDataOf(leader), isSame))
+		(leader.Annotations[v1alpha2.AnnotationClusterToken] == d.ClusterToken || slices.ContainsFunc(storage.UnusedDataOf(leader), isSame))
 }
 
 func isUsablePVC(pvc *corev1.PersistentVolumeClaim) bool {
 	return pvc.DeletionTimestamp == nil && pvc.Status.Phase != corev1.ClaimPending && pvc.Status.Phase != corev1.ClaimLost &&
-		!resource.IsCopy(pvc)
+		!identity.IsCopy(pvc)
 }
 
 // recoveredPVCs returns the PVCs that recoveries and restores have set aside, and that a new member can reuse.
 func (ro *RecoveryObserver) recoveredPVCs() []*corev1.PersistentVolumeClaim {
 	return slices.DeleteFunc(slices.Clone(ro.setAside), func(pvc *corev1.PersistentVolumeClaim) bool {
-		return !resource.HasReplacedData(pvc) || !isUsablePVC(pvc) || ro.isUsedByMember(pvc)
+		return !storage.HasReplacedData(pvc) || !isUsablePVC(pvc) || ro.isUsedByMember(pvc)
 	})
 }
 
@@ -273,7 +277,7 @@ func (ro *RecoveryObserver) reusableVolumes() (all []recovery.ReusableVolume) {
 	for _, pvc := range ro.recoveredPVCs() {
 		place := ro.volumeTopology[pvc.Name]
 		all = append(all, recovery.ReusableVolume{
-			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), FailedBefore: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
+			Volume: pvc.Name, SetAsideAt: storage.SetAsideAt(pvc), FailedBefore: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
 			OnMemberNode: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == leaderVolume,
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // endBesideProxy lets the container of a Pod exit. A container that a service mesh has added keeps the Pod running.
@@ -20,7 +21,7 @@ func endBesideProxy(pod *corev1.Pod, code int32) {
 
 func TestASweepIsCompleteAlthoughAProxyStillRuns(t *testing.T) {
 	c, pvc := &v1alpha2.EtcdCluster{}, &corev1.PersistentVolumeClaim{Name: "data-a"}
-	resource.SetUnusedData(pvc, []resource.UnusedData{{Directory: "member-4/data"}})
+	storage.SetUnusedData(pvc, []storage.UnusedData{{Directory: "member-4/data"}})
 	pod := resource.CleanupPod(c, pvc.Name, "member-4/data", resource.AgentIntent{})
 	s := &State{Cluster: c, SetAside: []*corev1.PersistentVolumeClaim{pvc}}
 	s.recovery.recoveryPods = []*corev1.Pod{pod}

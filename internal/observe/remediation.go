@@ -8,8 +8,8 @@ import (
 
 	"k8s.io/utils/ptr"
 
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func (s *State) buildRemediations(now time.Time) (attempts []model.Attempt) {
@@ -29,7 +29,7 @@ func (s *State) hashLimits() string {
 	for _, m := range s.Members {
 		spec := &m.Object.Spec
 		_, _ = fmt.Fprintln(hash, m.Object.Name, amountsOf(spec.Resources.Requests), amountsOf(spec.Resources.Limits),
-			resource.Quota(spec.Options, spec.Storage.Size), spec.Storage.Size.Value())
+			intent.Quota(spec.Options, spec.Storage.Size), spec.Storage.Size.Value())
 	}
 	return strconv.FormatUint(uint64(hash.Sum32()), 16)
 }

@@ -7,8 +7,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // RequestState is the progress of a request for a recovery or an in-place restore.
@@ -41,8 +41,8 @@ func UnrecordedRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
 	if asked == nil || asked.Cancel || (last != nil && last.Request.Token == asked.Token) {
 		return nil
 	}
-	kind, number, _ := resource.ParseRecoveryToken(asked.Token, c.UID)
-	if (loss != nil && loss.Token == asked.Token) || (kind == resource.RestoreToken && number > resource.LastRecoveryNumber(c)) {
+	kind, number, _ := intent.ParseRecoveryToken(asked.Token, c.UID)
+	if (loss != nil && loss.Token == asked.Token) || (kind == intent.RestoreToken && number > intent.LastRecoveryNumber(c)) {
 		return asked
 	}
 	return nil
@@ -56,14 +56,14 @@ func CanCancel(r *v1alpha2.RecoveryStatus) bool {
 // AwaitsOtherData reports whether a recovery is stuck after its point of no return, and needs a restore from another source. Before the
 // operator reports that, it may still be setting the previous volumes aside.
 func AwaitsOtherData(c *v1alpha2.EtcdCluster) bool {
-	r := resource.ActiveRecovery(c)
-	return r != nil && resource.IsIrreversible(r) && r.Obstacle == v1alpha2.RecoveryLacksData
+	r := intent.ActiveRecovery(c)
+	return r != nil && intent.IsIrreversible(r) && r.Obstacle == v1alpha2.RecoveryLacksData
 }
 
 // SummarizeRequest describes the request of a cluster, also if the operator has not seen it. It returns nil if there is none.
 func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
-	active := resource.ActiveRecovery(c)
-	if resource.IsInitialRestore(c) { // the condition Ready describes it
+	active := intent.ActiveRecovery(c)
+	if intent.IsInitialRestore(c) { // the condition Ready describes it
 		return nil
 	}
 	unrecorded := UnrecordedRequest(c) != nil

@@ -10,9 +10,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/autoscaler"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const autoscalerTimeout = 2 * time.Second
@@ -42,7 +43,7 @@ func (s *State) buildAutoscaling(now time.Time) *model.Autoscaling {
 	}
 	a := &model.Autoscaling{
 		Autoscaler: s.Autoscaler.Autoscaler, SinceChange: s.Autoscaler.Age, NewPolicy: true,
-		Requests: amountsOf(resource.WithDefaultRequests(resource.ResourcesOf(c)).Requests), Limits: amountsOf(c.Spec.Resources.Limits),
+		Requests: amountsOf(intent.WithDefaultRequests(intent.ResourcesOf(c)).Requests), Limits: amountsOf(c.Spec.Resources.Limits),
 	}
 	if c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		a.DataMemory = c.Spec.Storage.Size.Value()
@@ -51,8 +52,8 @@ func (s *State) buildAutoscaling(now time.Time) *model.Autoscaling {
 		a.Taken = amountsOf(st.Current.Requests)
 		a.SinceChange = timeSince(st.Time.Time, now)
 		a.NewPolicy = st.PolicyHash != s.Autoscaler.PolicyHash
-		a.Untried = !resource.HasRunWithResources(c) && !equality.Semantic.DeepEqual(st.Current, st.Previous)
-		if f := resource.FailedRollout(c); f != nil {
+		a.Untried = !intent.HasRunWithResources(c) && !equality.Semantic.DeepEqual(st.Current, st.Previous)
+		if f := intent.FailedRollout(c); f != nil {
 			a.AfterFailure = !f.Time.After(st.Time.Time)
 		}
 		if st.Failure != "" {
@@ -66,19 +67,19 @@ func (s *State) buildAutoscaling(now time.Time) *model.Autoscaling {
 // does not count as a request for less.
 func (ro *RolloutObserver) extraMemory(m *Member) model.ExtraMemory {
 	has := m.Object.Spec.Resources
-	e := model.ExtraMemory{Marked: resource.KeepsMemory(m.Object)}
+	e := model.ExtraMemory{Marked: intent.KeepsMemory(m.Object)}
 	if !e.Marked && kube.IsReady(m.Pod) {
 		return e
 	}
 	st := &ro.cluster.Status
-	asked := resource.ResourcesOf(ro.cluster)
+	asked := intent.ResourcesOf(ro.cluster)
 	isWithdrawn := st.Autoscaling != nil && st.Autoscaling.Failure != ""
-	isRecorded := st.Template != nil && !resource.HasMoreMemory(has, st.Template.Resources)
-	resize, isOpen := resource.ResizeOf(m.Object, m.Pod)
-	e.Offered = resource.HasMoreMemory(asked, has)
-	e.TooMuch = hasTemplateFailed(ro.cluster) && kube.NoMemory.IsIn(resource.FailedRollout(ro.cluster).Message)
-	asksForLess := resource.HasMoreMemory(has, asked) && !isWithdrawn
-	e.Lowered = e.Marked && asksForLess && st.Template != nil && resource.HasMoreMemory(asked, st.Template.Resources)
+	isRecorded := st.Template != nil && !intent.HasMoreMemory(has, st.Template.Resources)
+	resize, isOpen := memberpod.ResizeOf(m.Object, m.Pod)
+	e.Offered = intent.HasMoreMemory(asked, has)
+	e.TooMuch = hasTemplateFailed(ro.cluster) && kube.NoMemory.IsIn(intent.FailedRollout(ro.cluster).Message)
+	asksForLess := intent.HasMoreMemory(has, asked) && !isWithdrawn
+	e.Lowered = e.Marked && asksForLess && st.Template != nil && intent.HasMoreMemory(asked, st.Template.Resources)
 	e.Outdated = isRecorded || asksForLess
 	e.RestartedRepeatedly = crashesOf(m.Pod) > 1
 	e.ResizeNotRequested = isOpen && resize.Asked.IsZero()
@@ -86,15 +87,15 @@ func (ro *RolloutObserver) extraMemory(m *Member) model.ExtraMemory {
 }
 
 func amountsOf(list corev1.ResourceList) (a model.Amounts) {
-	for i, name := range resource.Resizable {
-		a[i] = resource.Amount(name, list[name])
+	for i, name := range intent.Resizable {
+		a[i] = intent.Amount(name, list[name])
 	}
 	return a
 }
 
 func crashesOf(pod *corev1.Pod) int32 {
-	if status := resource.EtcdStatus(pod); status != nil {
-		return resource.Crashes(pod, *status)
+	if status := memberpod.EtcdStatus(pod); status != nil {
+		return memberpod.Crashes(pod, *status)
 	}
 	return 0
 }

@@ -3,14 +3,14 @@ package observe
 import (
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // buildContainer returns whether the container of m can restart, and how far its restart is.
 func (s *State) buildContainer(m *Member, now time.Time) (c model.Container) {
-	if status := resource.EtcdStatus(m.Pod); status != nil {
-		c.Obstacle = resource.ContainerRestartObstacle(m.Pod)
+	if status := memberpod.EtcdStatus(m.Pod); status != nil {
+		c.Obstacle = memberpod.ContainerRestartObstacle(m.Pod)
 		c.HasRestarted = status.RestartCount > 0
 		last := status.LastTerminationState.Terminated
 		c.WasOOMKilled = last != nil && last.Reason == "OOMKilled"
@@ -25,10 +25,10 @@ func (s *State) buildContainer(m *Member, now time.Time) (c model.Container) {
 // restartPhase returns the progress of status.containerRestart. It uses no timestamps of the node, whose clock may be skewed.
 func (s *State) restartPhase(m *Member) model.RestartPhase {
 	record := s.Cluster.Status.ContainerRestart
-	if !isRunning(m.Pod) || string(m.Pod.UID) != record.PodUID || resource.EtcdStatus(m.Pod).RestartCount != record.RestartCount {
+	if !isRunning(m.Pod) || string(m.Pod.UID) != record.PodUID || memberpod.EtcdStatus(m.Pod).RestartCount != record.RestartCount {
 		return model.ContainerEnded
 	}
-	switch deadline, isWithdrawn := resource.ContainerRestartRequest(m.Pod); {
+	switch deadline, isWithdrawn := memberpod.ContainerRestartRequest(m.Pod); {
 	case !deadline.Equal(s.RestartDeadline()):
 		return model.RestartPlanned
 	case isWithdrawn:

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -28,7 +29,7 @@ const defaultRevisionBump = 1_000_000_000
 // RevisionsOfRestore returns what a restore or a recovery adds to the revision of its data, and the lowest revision that it starts at.
 // A custom bump applies only to the first data of a cluster.
 func RevisionsOfRestore(c *v1alpha2.EtcdCluster, isFirstData bool, now time.Time) (bump, floor int64) {
-	if spec := resource.RestoreOf(c); isFirstData && spec != nil && ptr.Deref(spec.RevisionBump, defaultRevisionBump) != defaultRevisionBump {
+	if spec := intent.RestoreOf(c); isFirstData && spec != nil && ptr.Deref(spec.RevisionBump, defaultRevisionBump) != defaultRevisionBump {
 		return *spec.RevisionBump, 0
 	}
 	floor = revision.Floor(now)
@@ -41,13 +42,13 @@ func RevisionsOfRestore(c *v1alpha2.EtcdCluster, isFirstData bool, now time.Time
 // findRestoreSource finds the snapshot, archive, upload or volumes that the cluster bootstraps from. Once the first EtcdMember
 // exists, its spec records the source, and nothing is read again.
 func (o *Observer) findRestoreSource(ctx context.Context, from client.Reader, s *State) error {
-	if resource.IsRebootstrapping(s.Cluster) {
+	if intent.IsRebootstrapping(s.Cluster) {
 		s.restoreSource.Wanted = true
 		s.restoreSource.Name = s.Cluster.Status.Recovery.Data.Name
 		return nil
 	}
-	spec := resource.RestoreOf(s.Cluster)
-	if !resource.IsRestored(s.Cluster) {
+	spec := intent.RestoreOf(s.Cluster)
+	if !intent.IsRestored(s.Cluster) {
 		return nil
 	}
 	s.restoreSource.Wanted = true
@@ -69,7 +70,7 @@ func (o *Observer) findRestoreSource(ctx context.Context, from client.Reader, s 
 	if spec.Source != nil {
 		found.Source = task.Source(*spec.Source)
 		found.Until = spec.Until
-		found.Standby = resource.IsStandby(s.Cluster)
+		found.Standby = intent.IsStandby(s.Cluster)
 		found.OrEmpty = spec.OrEmpty
 		s.Restore = found
 		return avoidBadBases(ctx, from, s.Cluster.Namespace, found)
@@ -110,7 +111,7 @@ func (s *State) findUsableSnapshot(
 	if err == nil {
 		source = snapshotSource(&snapshot)
 	}
-	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
+	quota := intent.Quota(intent.OptionsOf(s.Cluster), intent.NewVolumeSize(s.Cluster))
 	usable := source.Usable(s.Cluster.Spec.Version, quota)
 	if usable.Obstacle == "" {
 		found.Snapshot = name
@@ -156,7 +157,7 @@ func holdsSnapshotVolume(cluster *v1alpha2.EtcdCluster, m *Member) bool {
 
 // SnapshotObstacle returns why a recovery of c cannot use a snapshot, or an empty string.
 func SnapshotObstacle(c *v1alpha2.EtcdCluster, snapshot *v1alpha2.EtcdSnapshot) string {
-	c = resource.WithoutFailedSettings(c)
-	quota := resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c))
-	return snapshotSource(snapshot).RecoveryObstacle(resource.WantedVersion(c), quota)
+	c = intent.WithoutFailedSettings(c)
+	quota := intent.Quota(intent.OptionsOf(c), intent.NewVolumeSize(c))
+	return snapshotSource(snapshot).RecoveryObstacle(intent.WantedVersion(c), quota)
 }

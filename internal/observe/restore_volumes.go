@@ -11,8 +11,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // FindPreviousMember returns an EtcdMember of a previous cluster with the same name, or nil.
@@ -44,8 +46,8 @@ func (s *State) readChosenVolumes(ctx context.Context, apiReader client.Reader, 
 
 func (s *State) orphanedMembers() (all []model.PreviousMember) {
 	for _, m := range s.previousMembers {
-		if resource.IsPreviousOrphan(m, s.Cluster.Name, s.Cluster.UID) {
-			all = append(all, model.PreviousMember{Name: m.Name, Volume: resource.PVCNameOf(m), Voter: m.Status.IsVoter})
+		if identity.IsPreviousOrphan(m, s.Cluster.Name, s.Cluster.UID) {
+			all = append(all, model.PreviousMember{Name: m.Name, Volume: identity.PVCNameOf(m), Voter: m.Status.IsVoter})
 		}
 	}
 	slices.SortFunc(all, func(a, b model.PreviousMember) int { return cmp.Compare(a.Name, b.Name) })
@@ -56,7 +58,7 @@ func (s *State) orphanedMembers() (all []model.PreviousMember) {
 func (ro *RecoveryObserver) describePreviousOwner(source *RecoverySource, pvc *corev1.PersistentVolumeClaim) {
 	member := findNamed(ro.previousMembers, pvc.Labels[v1alpha2.LabelMember])
 	writes := func(pod *corev1.Pod) bool {
-		return slices.Contains(resource.PVCsOf(pod), pvc.Name) && !resource.HasEnded(pod)
+		return slices.Contains(memberpod.PVCsOf(pod), pvc.Name) && !memberpod.HasEnded(pod)
 	}
 	source.InUse = member != nil || slices.ContainsFunc(ro.previousPods, writes)
 	if member == nil {
@@ -66,7 +68,7 @@ func (ro *RecoveryObserver) describePreviousOwner(source *RecoverySource, pvc *c
 	own, _ := etcdversion.Parse(ro.cluster.Spec.Version)
 	theirs, _ := etcdversion.Parse(member.Spec.Version)
 	switch {
-	case resource.HasOwner(pvc, member.UID):
+	case identity.HasOwner(pvc, member.UID):
 		source.reject("it would be deleted with EtcdMember " + member.Name + ": remove its ownerReferences")
 	case own.LessMinor(theirs):
 		source.reject("its member runs a newer etcd: set spec.version to " + member.Spec.Version)
@@ -75,7 +77,7 @@ func (ro *RecoveryObserver) describePreviousOwner(source *RecoverySource, pvc *c
 
 // checkChosenVolume rejects an inspected volume of another cluster that this one could not serve.
 func (ro *RecoveryObserver) checkChosenVolume(source *RecoverySource) {
-	quota := resource.Quota(resource.OptionsOf(ro.cluster), resource.NewVolumeSize(ro.cluster))
+	quota := intent.Quota(intent.OptionsOf(ro.cluster), intent.NewVolumeSize(ro.cluster))
 	switch {
 	case source.State != model.Read || findNamed(ro.chosenPVCs, source.Name) == nil:
 	case source.isLocked && !source.InUse:

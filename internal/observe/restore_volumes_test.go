@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/safety"
@@ -31,7 +32,7 @@ func TestNewestRetainedVolumeIsChosenOnceNoneCanChange(t *testing.T) {
 			s := restoringState()
 			s.Cluster.Spec.Bootstrap.Restore = &v1alpha2.RestoreSpec{Volumes: &[]string{"a", "b"}}
 			s.Cluster.Status.Recovery = &v1alpha2.RecoveryStatus{Phase: v1alpha2.RecoveryChecking}
-			s.Cluster.Status.Recovery.Request.Token = resource.RecoveryToken(resource.InitialToken, s.Cluster.UID, 0)
+			s.Cluster.Status.Recovery.Request.Token = intent.RecoveryToken(intent.InitialToken, s.Cluster.UID, 0)
 			s.recovery.recoveryPods = []*corev1.Pod{
 				finishedReader(t, resource.InspectionPodName(s.Cluster, "a", false), task.MemberData{Term: 2, Index: 9, Revision: 5}),
 				finishedReader(t, resource.InspectionPodName(s.Cluster, "b", tc.readInUse), tc.data),

@@ -9,10 +9,11 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // RolloutObserver compares the members with the template that they should have. A template is the configuration that a rollout gives to
@@ -47,8 +48,8 @@ func (ro *RolloutObserver) isTemplateAllowed() bool {
 
 // hasTemplateFailed reports whether a member failed to start with the template of the spec.
 func hasTemplateFailed(cluster *v1alpha2.EtcdCluster) bool {
-	f := resource.FailedRollout(cluster)
-	return f != nil && f.Template == resource.TemplateHash(resource.Template(cluster))
+	f := intent.FailedRollout(cluster)
+	return f != nil && f.Template == intent.TemplateHash(intent.Template(cluster))
 }
 
 // templates holds the template that members should have now, and the recorded one that a rollback returns to.
@@ -62,24 +63,24 @@ type templates struct {
 }
 
 func (ro *RolloutObserver) templatesFor(target *v1alpha2.EtcdCluster) templates {
-	t := templates{target: target, desired: resource.Template(target), recorded: ro.cluster.Status.Template}
-	t.deferred = target != ro.cluster && resource.TemplateHash(t.desired) != resource.TemplateHash(resource.Template(ro.cluster))
+	t := templates{target: target, desired: intent.Template(target), recorded: ro.cluster.Status.Template}
+	t.deferred = target != ro.cluster && intent.TemplateHash(t.desired) != intent.TemplateHash(intent.Template(ro.cluster))
 	return t
 }
 
 // forMember returns the templates for o, which may keep the extra memory that it got after an OOM kill.
 func (t templates) forMember(o *v1alpha2.EtcdMember) templates {
-	if target := resource.TargetFor(t.target, o); target != t.target {
+	if target := intent.TargetFor(t.target, o); target != t.target {
 		t.onlyKeepsMemory = !t.isNew()
 		t.target = target
-		t.desired = resource.Template(target)
+		t.desired = intent.Template(target)
 	}
 	return t
 }
 
 // isNew reports whether the desired template differs from the recorded one.
 func (t templates) isNew() bool {
-	return t.recorded != nil && resource.StartHash(t.desired) != resource.StartHash(*t.recorded)
+	return t.recorded != nil && intent.StartHash(t.desired) != intent.StartHash(*t.recorded)
 }
 
 func (ro *RolloutObserver) buildRollout(t templates, now time.Time) model.Rollout {
@@ -89,10 +90,10 @@ func (ro *RolloutObserver) buildRollout(t templates, now time.Time) model.Rollou
 		OnDelete:   ro.cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
 	}
 	if t.recorded != nil {
-		r.ChangesPlacement = resource.ChangesPlacement(t.desired, *t.recorded)
-		r.MightExhaustMemory = resource.MightExhaustMemory(*t.recorded, t.desired)
+		r.ChangesPlacement = intent.ChangesPlacement(t.desired, *t.recorded)
+		r.MightExhaustMemory = intent.MightExhaustMemory(*t.recorded, t.desired)
 	}
-	if f := resource.FailedRollout(ro.cluster); f != nil && hasTemplateFailed(ro.cluster) {
+	if f := intent.FailedRollout(ro.cluster); f != nil && hasTemplateFailed(ro.cluster) {
 		r.FailureMessage = describeFailure(f)
 		r.WillRetry = f.RetryTime != nil
 		if r.WillRetry {
@@ -102,7 +103,7 @@ func (ro *RolloutObserver) buildRollout(t templates, now time.Time) model.Rollou
 		}
 	}
 	shared, isShared := SharedTemplate(ro.members)
-	isRecorded := t.recorded != nil && resource.TemplateHash(shared) == resource.TemplateHash(*t.recorded)
+	isRecorded := t.recorded != nil && intent.TemplateHash(shared) == intent.TemplateHash(*t.recorded)
 	r.Unrecorded = isShared && !isRecorded && !ro.hasForbiddenCustomization()
 	return r
 }
@@ -111,23 +112,23 @@ func (ro *RolloutObserver) buildRollout(t templates, now time.Time) model.Rollou
 func SharedTemplate(members []*Member) (shared v1alpha2.MemberTemplate, ok bool) {
 	members = slices.DeleteFunc(slices.Clone(members), func(m *Member) bool { return isRemoved(m.Object) })
 	for i, m := range members {
-		if i == 0 || resource.HasMoreMemory(shared.Resources, m.Object.Spec.Resources) {
-			shared = resource.TemplateOf(m.Object)
+		if i == 0 || intent.HasMoreMemory(shared.Resources, m.Object.Spec.Resources) {
+			shared = intent.TemplateOf(m.Object)
 		}
 	}
 	differs := func(m *Member) bool {
 		expected := shared
-		if resource.KeepsMemory(m.Object) {
-			expected.Resources = resource.RaiseMemory(shared.Resources, m.Object.Spec.Resources)
+		if intent.KeepsMemory(m.Object) {
+			expected.Resources = intent.RaiseMemory(shared.Resources, m.Object.Spec.Resources)
 		}
-		return resource.TemplateHash(resource.TemplateOf(m.Object)) != resource.TemplateHash(expected)
+		return intent.TemplateHash(intent.TemplateOf(m.Object)) != intent.TemplateHash(expected)
 	}
 	return shared, len(members) > 0 && !slices.ContainsFunc(members, differs)
 }
 
 // needsReplacementForSpec reports whether the spec has settings that m can get only by being replaced.
 func (ro *RolloutObserver) needsReplacementForSpec(m *Member) bool {
-	return len(resource.Differences(ro.cluster, m.Object, ro.classes.canExpand(ro.cluster, m)).Replace) > 0
+	return len(intent.Differences(ro.cluster, m.Object, ro.classes.canExpand(ro.cluster, m)).Replace) > 0
 }
 
 // setDifferences sets which settings m still lacks, and whether it gets them with a restart, with a replacement, or while it runs. Forced
@@ -137,10 +138,10 @@ func (ro *RolloutObserver) setDifferences(t templates, m *Member, p *model.Membe
 	t = t.forMember(o)
 	p.Memory = ro.extraMemory(m)
 	p.ConfiguredPeerURL = o.Spec.PeerURL
-	p.WantedPeerURL = resource.DesiredPeerURLOf(ro.cluster, o)
-	p.ListensOnOldURL = m.Pod != nil && resource.HasOldPeerURL(m.Pod, o)
-	d := resource.Differences(t.target, o, ro.classes.canExpand(t.target, m))
-	p.OnDelete = resource.IsOnDelete(o)
+	p.WantedPeerURL = intent.DesiredPeerURLOf(ro.cluster, o)
+	p.ListensOnOldURL = m.Pod != nil && memberpod.HasOldPeerURL(m.Pod, o)
+	d := intent.Differences(t.target, o, ro.classes.canExpand(t.target, m))
+	p.OnDelete = intent.IsOnDelete(o)
 	forced := ro.forcedChanges(m, p)
 	p.OverridesOnDelete = len(forced) > 0 || slices.Contains(slices.Concat(d.Restart, d.Replace), "tls")
 	if o.Spec.Storage.Medium == v1alpha2.StorageMediumMemory { // a restart would lose its data
@@ -176,8 +177,8 @@ func (ro *RolloutObserver) forcedChanges(m *Member, p *model.Member) (fields []s
 }
 
 // setChanges sets the differences d of o in p, and how the settings of o compare with the requested, the desired and the recorded template.
-func (t templates) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *model.Member) {
-	p.CannotRestart = resource.CannotRestart(o)
+func (t templates) setChanges(o *v1alpha2.EtcdMember, d intent.Changes, p *model.Member) {
+	p.CannotRestart = intent.CannotRestart(o)
 	if p.CannotRestart && p.PodOutdated {
 		d.Replace = append(d.Replace, "Pod settings")
 	}
@@ -199,19 +200,19 @@ func (t templates) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *mod
 // templateOf reports whether o has the recorded or the desired template. Memory and volume size may be applied before the other new
 // settings.
 func (t templates) templateOf(o *v1alpha2.EtcdMember) (isRecorded, isNew bool) {
-	hash := resource.StartHash
+	hash := intent.StartHash
 	if !o.Status.IsVoter { // its volume was created with this size, which may be why it fails
-		hash = resource.TemplateHash
+		hash = intent.TemplateHash
 	}
-	given := hash(resource.TemplateOf(o))
+	given := hash(intent.TemplateOf(o))
 	ahead := *t.recorded
 	switch {
 	case given == hash(ahead):
 		return true, false
 	case given == hash(t.desired):
 		return t.onlyKeepsMemory, !t.onlyKeepsMemory
-	case resource.KeepsMemory(o):
-		ahead.Resources = resource.RaiseMemory(ahead.Resources, o.Spec.Resources)
+	case intent.KeepsMemory(o):
+		ahead.Resources = intent.RaiseMemory(ahead.Resources, o.Spec.Resources)
 	}
 	ahead.Storage.Size = t.desired.Storage.Size
 	return given == hash(ahead), false
@@ -221,7 +222,7 @@ func (t templates) templateOf(o *v1alpha2.EtcdMember) (isRecorded, isNew bool) {
 func (t templates) lacksOnlyStorage(o *v1alpha2.EtcdMember) bool {
 	restarted := t.desired
 	restarted.Storage = t.recorded.Storage
-	return o.Status.IsVoter && resource.StartHash(resource.TemplateOf(o)) == resource.StartHash(restarted)
+	return o.Status.IsVoter && intent.StartHash(intent.TemplateOf(o)) == intent.StartHash(restarted)
 }
 
 // setTimes sets how long m has been running or unready, how far it is behind the leader, and whether its failure is from an earlier Pod.
@@ -234,7 +235,7 @@ func (s *State) setTimes(m *Member, p *model.Member, now time.Time) {
 	}
 	if m.Pod != nil && !kube.IsReady(m.Pod) {
 		p.UnreadyFor = timeSince(unreadySince(m.Pod, now), now)
-		if etcd := runningEtcdOf(m.Pod); etcd != nil && resource.EtcdStatus(m.Pod).RestartCount == 0 {
+		if etcd := runningEtcdOf(m.Pod); etcd != nil && memberpod.EtcdStatus(m.Pod).RestartCount == 0 {
 			p.UnreadyFor = min(p.UnreadyFor, runningFor(m.Pod, etcd, now)) // no condition shows how long the pull of etcd's image took
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -25,7 +26,7 @@ func (ro *RolloutObserver) Target() *v1alpha2.EtcdCluster {
 	case model.SpecWithoutCheckedSettings:
 		return ro.withoutCheckedSettings()
 	case model.SpecWithoutFailedSettings:
-		return resource.WithoutFailedSettings(ro.cluster)
+		return intent.WithoutFailedSettings(ro.cluster)
 	default:
 		return ro.withRequestedSize(ro.withPreviousTemplate())
 	}
@@ -35,7 +36,7 @@ func (ro *RolloutObserver) Target() *v1alpha2.EtcdCluster {
 func (ro *RolloutObserver) templateFacts() model.TemplateFacts {
 	isBlocked := ro.templateObstacle().Holds || !ro.passedStartupCheck()
 	return model.TemplateFacts{
-		Rebootstrapping:  resource.IsRebootstrapping(ro.cluster),
+		Rebootstrapping:  intent.IsRebootstrapping(ro.cluster),
 		LacksMutualTrust: lacksMutualTrust(ro.cluster),
 		TrialBlocked:     ro.isTrialBlocked(),
 		SpecBlocked:      isBlocked,
@@ -56,22 +57,22 @@ func (ro *RolloutObserver) isTrialBlocked() bool {
 
 // NewMember returns the EtcdMember for a new member or spare, with the template that the planner chooses. If a voter needed more memory
 // after an OOM kill, the new member gets it too.
-func (ro *RolloutObserver) NewMember(intent resource.MemberIntent, c model.Cluster) *v1alpha2.EtcdMember {
-	if from := intent.Restore; from != nil && from.OrEmpty {
-		intent.Restore = from.DeepCopy()
-		intent.Restore.OrEmpty = !c.ExpectsEarlierData()
+func (ro *RolloutObserver) NewMember(in resource.MemberIntent, c model.Cluster) *v1alpha2.EtcdMember {
+	if from := in.Restore; from != nil && from.OrEmpty {
+		in.Restore = from.DeepCopy()
+		in.Restore.OrEmpty = !c.ExpectsEarlierData()
 	}
-	if intent.InitialMember || intent.Volume != nil {
-		return resource.Member(ro.Target(), intent)
+	if in.InitialMember || in.Volume != nil {
+		return resource.Member(ro.Target(), in)
 	}
 	target := ro.Target()
-	if lifecycle.GetsFormerSettings(c) || (intent.Spare && !lifecycle.IsTargetTested(c)) {
+	if lifecycle.GetsFormerSettings(c) || (in.Spare && !lifecycle.IsTargetTested(c)) {
 		target = ro.withRequestedSize(ro.withPreviousTemplate())
 	}
-	m := resource.Member(target, intent)
+	m := resource.Member(target, in)
 	for _, other := range ro.members {
-		if resource.KeepsMemory(other.Object) && other.Probe.Healthy {
-			resource.GiveMemory(m, other.Object.Spec.Resources)
+		if intent.KeepsMemory(other.Object) && other.Probe.Healthy {
+			intent.GiveMemory(m, other.Object.Spec.Resources)
 		}
 	}
 	return m
@@ -88,7 +89,7 @@ func (ro *RolloutObserver) spareTarget(t templates, c plan.Facts) templates {
 // withoutCheckedSettings returns the requested cluster, but with the former values of all settings that the startup check covers.
 func (ro *RolloutObserver) withoutCheckedSettings() *v1alpha2.EtcdCluster {
 	former := ro.withPreviousTemplate()
-	c := resource.KeepCheckedSettings(ro.Requested(), former)
+	c := intent.KeepCheckedSettings(ro.Requested(), former)
 	if ro.templateObstacle().Holds || !ro.choice.SkipsStartupCheck { // storage waits too: it affects the quota, and may need new members
 		c.Spec.Storage = ro.withRequestedSize(former).Spec.Storage
 	}
@@ -132,18 +133,18 @@ func (ro *RolloutObserver) withPreviousVersion() *v1alpha2.EtcdCluster {
 // that is the template of the member with the newest version.
 func (ro *RolloutObserver) withPreviousTemplate() *v1alpha2.EtcdCluster {
 	if !ro.choice.Version.CannotRollBack {
-		return resource.Target(ro.cluster, false)
+		return intent.Target(ro.cluster, false)
 	}
 	c := ro.cluster.DeepCopy()
 	c.Status.Template = newestTemplate(ro.members)
-	return resource.Target(c, false)
+	return intent.Target(c, false)
 }
 
 // isGivenToMember reports whether a member was given the template of c.
 func isGivenToMember(members []*Member, c *v1alpha2.EtcdCluster) bool {
-	template := resource.StartHash(resource.Template(c))
+	template := intent.StartHash(intent.Template(c))
 	return slices.ContainsFunc(members, func(m *Member) bool {
-		return m.Object.Spec.Removal == nil && resource.StartHash(resource.TemplateOf(m.Object)) == template
+		return m.Object.Spec.Removal == nil && intent.StartHash(intent.TemplateOf(m.Object)) == template
 	})
 }
 
@@ -164,7 +165,7 @@ func newestTemplate(members []*Member) *v1alpha2.MemberTemplate {
 	if newest == nil {
 		return nil
 	}
-	template := resource.TemplateOf(newest.Object)
+	template := intent.TemplateOf(newest.Object)
 	return &template
 }
 

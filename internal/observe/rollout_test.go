@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -38,10 +39,10 @@ func TestNewTemplateIsRecognizedInAnyNotation(t *testing.T) {
 			m, spec := s.Members[0].Object, &s.Cluster.Spec
 			spec.Version, spec.Storage.Size, spec.Resources = "3.6.14", apiresource.MustParse("1Gi"), limits("1")
 			m.Spec.Storage.Size, m.Spec.Resources, m.Status.IsVoter = spec.Storage.Size, spec.Resources, !tc.joins
-			record := resource.TemplateOf(m)
+			record := intent.TemplateOf(m)
 			s.Cluster.Status.Template = &record
 			tc.change(spec)
-			resource.UpdateForRestart(s.Cluster, m, m.Spec.PeerURL, false)
+			intent.UpdateForRestart(s.Cluster, m, m.Spec.PeerURL, false)
 			if m.Spec.Storage.Size.Cmp(spec.Storage.Size) < 0 {
 				m.Spec.Storage.Size = spec.Storage.Size
 			}
@@ -91,7 +92,7 @@ func TestTimerConflictConsidersRunningPods(t *testing.T) {
 	m := s.Members[0]
 	m.Pod = resource.Pod(m.Object, resource.PodIntent{})
 	s.Cluster.Spec.Options = elections(4000)
-	resource.UpdateForRestart(s.Cluster, m.Object, m.Object.Spec.PeerURL, true)
+	intent.UpdateForRestart(s.Cluster, m.Object, m.Object.Spec.PeerURL, true)
 	if why := specRollout(s).timerConflict(); why != "" {
 		t.Fatalf("4 s is refused beside a Pod with 1 s: %s", why)
 	}
@@ -111,7 +112,7 @@ func TestRefusedTemplateIsRetriedDespiteClockSkew(t *testing.T) {
 	for wait, due := range map[time.Duration]bool{-time.Second: true, time.Minute: false, time.Hour: true} {
 		s := healthyState()
 		s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{
-			Template: resource.TemplateHash(resource.Template(s.Cluster)), RetryTime: &metav1.Time{Time: noon.Add(wait)},
+			Template: intent.TemplateHash(intent.Template(s.Cluster)), RetryTime: &metav1.Time{Time: noon.Add(wait)},
 		}}
 		if got := BuildCluster(s, noon).Rollout; !got.WillRetry || got.RetryDue != due {
 			t.Errorf("%s from now: %+v", wait, got)

@@ -7,8 +7,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Before the minor version changes, the operator takes a snapshot with the settings of a schedule.
@@ -43,7 +43,7 @@ func TestCopyTakesNoUpgradeSnapshotInThePrefixOfItsOriginal(t *testing.T) {
 	for namespace, want := range map[string]bool{"prod": true, "staging": false} {
 		o := &v1alpha2.EtcdSnapshot{Namespace: "prod", Name: "now", UID: "original"}
 		o.Spec.Destination.S3 = &v1alpha2.S3Location{Bucket: "etcd", Key: "prod"}
-		kubetest.Must(t, resource.RecordOrigin(o))
+		kubetest.Must(t, identity.RecordOrigin(o))
 		o.Namespace, o.UID = namespace, "copy"
 		s := stateWithNewVersion()
 		s.snapshots = []*v1alpha2.EtcdSnapshot{o}

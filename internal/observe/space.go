@@ -9,16 +9,17 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/space"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // buildSpace returns the size of the smallest volume of a member, and the quota that the spec allows on it.
 func (s *State) buildSpace() (space model.Space) {
 	for _, m := range s.Members {
-		size := resource.UsableSize(m.Object)
+		size := intent.UsableSize(m.Object)
 		if m.PVC != nil {
 			if actual, known := m.PVC.Status.Capacity[corev1.ResourceStorage]; known {
 				size = actual
@@ -26,7 +27,7 @@ func (s *State) buildSpace() (space model.Space) {
 		}
 		if bytes := size.Value(); space.Volume == 0 || bytes < space.Volume {
 			space.Volume = bytes
-			space.Quota = resource.Quota(resource.OptionsOf(s.Cluster), size)
+			space.Quota = intent.Quota(intent.OptionsOf(s.Cluster), size)
 		}
 	}
 	return space
@@ -35,7 +36,7 @@ func (s *State) buildSpace() (space model.Space) {
 // buildHistory returns the newest revision, and the compaction that the operator has planned.
 func (s *State) buildHistory(now time.Time) model.History {
 	h := model.History{Revision: s.Revision(), Findings: s.compactions, BatchLimit: defaultCompactionBatch}
-	options := resource.OptionsOf(s.Cluster)
+	options := intent.OptionsOf(s.Cluster)
 	if options != nil {
 		h.HasRetention = options.AutoCompactionRetention != ""
 		retention, isSet := RetentionOf(options)
@@ -44,7 +45,7 @@ func (s *State) buildHistory(now time.Time) model.History {
 		h.BatchLimit = int64(ptr.Deref(options.CompactionBatchLimit, defaultCompactionBatch))
 	}
 	if limit := s.Cluster.Spec.Storage.MaxSize; limit != nil {
-		h.LargestQuota = resource.Quota(options, *limit)
+		h.LargestQuota = intent.Quota(options, *limit)
 	}
 	if planned := s.Cluster.Status.Compaction; planned != nil {
 		h.PlannedRevision = planned.Revision
@@ -72,7 +73,7 @@ func quotaOf(m *Member) int64 {
 	case st != nil && st.DBSizeQuota > 0:
 		return st.DBSizeQuota
 	case m.Pod != nil:
-		return resource.QuotaOfPod(m.Pod)
+		return memberpod.QuotaOfPod(m.Pod)
 	case st != nil:
 		return v1alpha2.DefaultQuotaBackendBytes
 	}
@@ -97,10 +98,10 @@ func databaseSize(cluster *v1alpha2.EtcdCluster, members []*Member) (size int64)
 // which would stop all writes. A quota that members already have is not an obstacle.
 func (ro *RolloutObserver) quotaTooSmall() model.Condition {
 	recorded := ro.cluster.Status.Template
-	if recorded == nil || resource.TemplateHash(*recorded) == resource.TemplateHash(resource.Template(ro.cluster)) {
+	if recorded == nil || intent.TemplateHash(*recorded) == intent.TemplateHash(intent.Template(ro.cluster)) {
 		return model.Condition{}
 	}
-	quota := resource.Quota(resource.OptionsOf(ro.cluster), resource.NewVolumeSize(ro.cluster))
+	quota := intent.Quota(intent.OptionsOf(ro.cluster), intent.NewVolumeSize(ro.cluster))
 	if !ro.lowersQuota(quota) {
 		return model.Condition{}
 	}
@@ -111,7 +112,7 @@ func (ro *RolloutObserver) quotaTooSmall() model.Condition {
 // another member already has exactly this one.
 func (ro *RolloutObserver) lowersQuota(quota int64) bool {
 	if slices.ContainsFunc(ro.members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) == quota }) {
-		quota = resource.SpareQuota(quota)
+		quota = intent.SpareQuota(quota)
 	}
 	return slices.ContainsFunc(ro.members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) > quota })
 }
@@ -126,7 +127,7 @@ func outgrewQuota(m *Member, d model.Disk) bool {
 func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
 	st := m.Probe.Status
 	quota := quotaOf(m)
-	possible := resource.Quota(m.Object.Spec.Options, volume)
+	possible := intent.Quota(m.Object.Spec.Options, volume)
 	return st != nil && !model.FitsQuota(st.DBSize, quota) && quota < possible
 }
 
@@ -134,7 +135,7 @@ func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
 func (s *State) setWALRetention(c *plan.Facts) {
 	for i, m := range s.Members {
 		p := &c.Members[i]
-		p.ShortWAL = m.Pod != nil && resource.HasShortWAL(m.Pod)
-		p.CanShortenWAL = !p.CannotRestart && resource.GetsShortWAL(m.Object)
+		p.ShortWAL = m.Pod != nil && memberpod.HasShortWAL(m.Pod)
+		p.CanShortenWAL = !p.CannotRestart && intent.GetsShortWAL(m.Object)
 	}
 }

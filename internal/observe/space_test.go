@@ -8,9 +8,9 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/space"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const mib = 1 << 20
@@ -64,7 +64,7 @@ func stateWithLargeDatabase() *State {
 	}
 	s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(8 << 30))}
 	m.Object.Spec.Options = s.Cluster.Spec.Options.DeepCopy()
-	given := resource.TemplateOf(m.Object)
+	given := intent.TemplateOf(m.Object)
 	s.Cluster.Status.Template = &given
 	return s
 }

@@ -8,14 +8,15 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // separateSpares moves the spares from Members to Spares. One that the user has promoted in etcd is an ordinary member.
 func (s *State) separateSpares() {
 	s.Members = slices.DeleteFunc(s.Members, func(m *Member) bool {
-		isSpare := resource.IsSpare(m.Object) && (m.Entry == nil || m.Entry.Learner)
+		isSpare := intent.IsSpare(m.Object) && (m.Entry == nil || m.Entry.Learner)
 		if isSpare {
 			s.Spares = append(s.Spares, m)
 		}
@@ -25,7 +26,7 @@ func (s *State) separateSpares() {
 
 // withoutSpares returns the members that are not spares. It also works before separateSpares has run.
 func (s *State) withoutSpares() []*Member {
-	return slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return resource.IsSpare(m.Object) })
+	return slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return intent.IsSpare(m.Object) })
 }
 
 func (s *State) membersAndSpares() []*Member {
@@ -33,15 +34,15 @@ func (s *State) membersAndSpares() []*Member {
 }
 
 func (s *State) buildSpare(rollout *RolloutObserver, t templates, now time.Time) model.Spare {
-	spare := model.Spare{Wanted: s.Cluster.Spec.MemberReplacement.Spare, GracePeriod: resource.SpareGracePeriod(s.Cluster)}
+	spare := model.Spare{Wanted: s.Cluster.Spec.MemberReplacement.Spare, GracePeriod: intent.SpareGracePeriod(s.Cluster)}
 	if spare.Wanted {
 		spare.NeedsOwnZone = slices.ContainsFunc(s.Members, needsOwnZone)
 		spare.OnKarpenter = slices.ContainsFunc(s.Members, isOnKarpenter)
-		spare.Quota = resource.Quota(resource.OptionsOf(t.target), resource.NewVolumeSize(t.target))
+		spare.Quota = intent.Quota(intent.OptionsOf(t.target), intent.NewVolumeSize(t.target))
 	}
 	for _, m := range s.Spares {
 		p := s.buildMember(rollout, t, m, now)
-		p.Disk.TooSmall = p.Disk.TooSmall || resource.LacksGrowth(t.target, m.Object)
+		p.Disk.TooSmall = p.Disk.TooSmall || intent.LacksGrowth(t.target, m.Object)
 		spare.Members = append(spare.Members, p)
 	}
 	if current, ok := spare.Current(); ok {
@@ -82,7 +83,7 @@ func (s *State) downtimeOf(m *Member, now time.Time) (silence model.Unreachabili
 		silence.NodeOffFor = timeSince(f.Since.Time, now)
 	}
 	if process := runningEtcdOf(m.Pod); process != nil {
-		container := resource.EtcdStatus(m.Pod)
+		container := memberpod.EtcdStatus(m.Pod)
 		silence.HasServed = container.Ready || (ptr.Deref(container.Started, true) && process.StartedAt.Before(summary.CurrentAt))
 	}
 	return silence

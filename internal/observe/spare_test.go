@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestSilenceTellsAProcessThatHasServedFromOneThatStarts(t *testing.T) {
@@ -30,7 +30,7 @@ func TestSilenceTellsAProcessThatHasServedFromOneThatStarts(t *testing.T) {
 		m := &Member{Object: &v1alpha2.EtcdMember{}, Pod: &corev1.Pod{}, UnheardByLeader: !c.heard}
 		m.Pod.Status = corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{{
 			Started: new(!c.starts),
-			Name:    resource.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: *ago(c.started)}},
+			Name:    memberpod.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: *ago(c.started)}},
 		}}}
 		s := &State{Cluster: &v1alpha2.EtcdCluster{}}
 		s.Cluster.Status.Members = []v1alpha2.MemberSummary{{CurrentAt: ago(100), UnhealthySince: ago(95), MissedSince: ago(c.missed)}}

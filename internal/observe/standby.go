@@ -14,6 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -26,7 +28,7 @@ const lagStep = 5 * time.Second
 
 // readStandby queries the progress of a standby's member. Without access to Pods, it uses the status.
 func (o *Observer) readStandby(ctx context.Context, s *State) {
-	if !resource.IsStandby(s.Cluster) {
+	if !intent.IsStandby(s.Cluster) {
 		return
 	}
 	s.Standby = s.Cluster.Status.Standby
@@ -38,11 +40,11 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 		answer = o.queryFetch(ctx, s.Members[0].Pod)
 	}
 	s.standbyState = answer
-	if s.IsUnstartedStandby() && resource.CannotRestart(s.Members[0].Object) {
+	if s.IsUnstartedStandby() && intent.CannotRestart(s.Members[0].Object) {
 		s.standbyDistrusts = o.rejectsOperatorCertificate(ctx, s, s.Members[0]) || o.rejectsAllPeers(ctx, s, s.Members[0])
 	}
 	if answer.Standby != nil {
-		s.standbySize = min(max(answer.Standby.Bytes, 0), resource.MaxAmount)
+		s.standbySize = min(max(answer.Standby.Bytes, 0), intent.MaxAmount)
 	}
 	before := cmp.Or(s.Standby, &v1alpha2.StandbyStatus{})
 	if len(s.Members) == 0 { // the next member starts without data
@@ -64,7 +66,7 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 // readNewerTimelines adds the newer timelines in the site's own EtcdSnapshots to s.Standby, while spec.standby asks for a promotion.
 func (o *Observer) readNewerTimelines(ctx context.Context, from client.Reader, s *State) error {
 	isCompared := s.Standby != nil && s.Standby.Reached != nil && s.Standby.Comparison != nil
-	if o.NewerThanStandby == nil || !isCompared || !resource.NeedsPromotionChecks(s.Cluster) {
+	if o.NewerThanStandby == nil || !isCompared || !intent.NeedsPromotionChecks(s.Cluster) {
 		return nil
 	}
 	var list v1alpha2.EtcdSnapshotList
@@ -82,17 +84,17 @@ func (s *State) hasOldStandbyPod() bool {
 
 // IsUnstartedStandby reports whether the cluster is a standby whose member has never started etcd.
 func (s *State) IsUnstartedStandby() bool {
-	return len(s.Members) == 1 && resource.IsUnstarted(s.Cluster, s.Members[0].Object)
+	return len(s.Members) == 1 && intent.IsUnstarted(s.Cluster, s.Members[0].Object)
 }
 
 // WasStandby reports whether the spec or a member shows that the cluster began as a standby.
 func (s *State) WasStandby() bool {
 	followed := func(m *Member) bool { return m.Object.Spec.Restore != nil && m.Object.Spec.Restore.Standby }
-	return !resource.IsRebootstrapping(s.Cluster) && (s.Cluster.Spec.Standby || slices.ContainsFunc(s.Members, followed))
+	return !intent.IsRebootstrapping(s.Cluster) && (s.Cluster.Spec.Standby || slices.ContainsFunc(s.Members, followed))
 }
 
 func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
-	overwrite := resource.OverwriteOf(s.Cluster)
+	overwrite := intent.OverwriteOf(s.Cluster)
 	t := bootstrap.PromotionCheck{
 		Name: s.Cluster.Name, Standby: SiteOf(s.Cluster), AuthOn: p.AuthEnabled, RootAccepted: p.RootAccepted,
 		ReplacesRoot: overwrite != "", ReplacesAll: overwrite == v1alpha2.OverwriteAll,
@@ -116,9 +118,9 @@ func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
 // SiteOf returns the settings that are compared between a standby and its primary.
 func SiteOf(c *v1alpha2.EtcdCluster) bootstrap.Site {
 	options, _ := json.Marshal(cmp.Or(c.Spec.Options, &v1alpha2.EtcdOptions{})) //nolint:errchkjson // API types can always be encoded
-	size := resource.StorageForRestore(c).Size
-	site := bootstrap.Site{Version: resource.WantedVersion(c), Options: string(options), VolumeSize: size.Value()}
-	site.TLS, site.ClientCertificates = resource.WantsTLS(c, resource.ClientPlane)
+	size := intent.StorageForRestore(c).Size
+	site := bootstrap.Site{Version: intent.WantedVersion(c), Options: string(options), VolumeSize: size.Value()}
+	site.TLS, site.ClientCertificates = intent.WantsTLS(c, identity.ClientPlane)
 	site.OwnCA = site.TLS && c.Spec.TLS.Client.Auto != nil
 	if auth := c.Spec.Auth; auth != nil {
 		site.EnablesAuth = auth.Enabled
@@ -151,27 +153,27 @@ func (s *State) buildStandby() model.Standby {
 	st := cmp.Or(s.Standby, &v1alpha2.StandbyStatus{})
 	comparison := cmp.Or(st.Comparison, &v1alpha2.StandbyComparison{})
 	standby := model.Standby{
-		Wanted: resource.IsStandby(s.Cluster), Unstarted: s.IsUnstartedStandby(),
-		Promoted: s.Cluster.Status.Promotion != nil && resource.IsFirstBootstrap(s.Cluster), Paused: ptr.Deref(s.Cluster.Spec.Replicas, 1) == 0,
+		Wanted: intent.IsStandby(s.Cluster), Unstarted: s.IsUnstartedStandby(),
+		Promoted: s.Cluster.Status.Promotion != nil && intent.IsFirstBootstrap(s.Cluster), Paused: ptr.Deref(s.Cluster.Spec.Replicas, 1) == 0,
 		HasData: st.Reached != nil, Lag: time.Duration(st.LagSeconds) * time.Second, Problem: st.Message, DBSize: s.standbySize,
 		Compared: comparison.Since != nil, Obstacle: comparison.Obstacle, AuthOff: comparison.AuthOff,
-		NeedsChecks: resource.NeedsPromotionChecks(s.Cluster), Ended: st.Ended,
+		NeedsChecks: intent.NeedsPromotionChecks(s.Cluster), Ended: st.Ended,
 		AcceptsLoss: s.Cluster.Annotations[v1alpha2.AnnotationPromote] == v1alpha2.PromoteForce,
 	}
 	if len(comparison.Newer) > 0 {
 		standby.NewerTimeline = comparison.Newer[0].Timeline
 	}
 	if standby.Unstarted {
-		changed := resource.FirstStartChanges(s.Cluster, s.Members[0].Object)
+		changed := intent.FirstStartChanges(s.Cluster, s.Members[0].Object)
 		standby.PendingSettings = strings.Join(changed, ", ")
 		standby.SourceChanged = slices.Contains(changed, "bootstrap")
-		standby.TLSPending = !resource.HasReachedTLSStage(s.Cluster)
+		standby.TLSPending = !intent.HasReachedTLSStage(s.Cluster)
 		standby.OldPod = s.hasOldStandbyPod()
 		standby.Distrusts = s.standbyDistrusts
 	}
 	answer := s.standbyState
 	standby.Loading = !standby.HasData && answer != task.FetchState{}
 	standby.ReachesStore = answer.Standby != nil && (answer.Standby.Listed || answer.Standby.Problem == "")
-	standby.PromotionRequested = standby.Wanted && resource.AsksForPromotion(s.Cluster)
+	standby.PromotionRequested = standby.Wanted && intent.AsksForPromotion(s.Cluster)
 	return standby
 }

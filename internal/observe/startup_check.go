@@ -12,7 +12,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -29,11 +31,11 @@ func (ro *RolloutObserver) needsStartupCheck() bool {
 	asked := ro.Requested()
 	isGiven := func(m *Member) bool {
 		return m.Object.Spec.Version == asked.Spec.Version &&
-			resource.CheckedExtras(resource.TemplateOf(m.Object)) == resource.CheckedExtras(resource.Template(asked)) &&
-			equality.Semantic.DeepEqual(m.Object.Spec.Options, resource.OptionsOf(asked))
+			intent.CheckedExtras(intent.TemplateOf(m.Object)) == intent.CheckedExtras(intent.Template(asked)) &&
+			equality.Semantic.DeepEqual(m.Object.Spec.Options, intent.OptionsOf(asked))
 	}
 	return ro.cluster.Status.Template != nil && !slices.ContainsFunc(ro.members, isGiven) &&
-		resource.NeedsStartupCheck(resource.Target(ro.cluster, false), asked)
+		intent.NeedsStartupCheck(intent.Target(ro.cluster, false), asked)
 }
 
 // passedStartupCheck reports whether the desired template has passed the startup check, or needs none.
@@ -52,7 +54,7 @@ func (ro *RolloutObserver) startupCheckRecord() *v1alpha2.RehearsalStatus {
 }
 
 func (ro *RolloutObserver) isCurrentCheck(hash, listedImage string) bool {
-	return hash == resource.StartupCheckHash(ro.Requested()) && listedImage == ro.ListedImage()
+	return hash == intent.StartupCheckHash(ro.Requested()) && listedImage == ro.ListedImage()
 }
 
 func (ro *RolloutObserver) buildStartupCheck(now time.Time) model.StartupCheck {
@@ -105,7 +107,7 @@ func (ro *RolloutObserver) templateObstacle() model.Condition {
 // string.
 func (ro *RolloutObserver) timerConflict() string {
 	of := func(name string, o *v1alpha2.EtcdOptions) lifecycle.Timers {
-		heartbeat, election := resource.Timers(o)
+		heartbeat, election := intent.Timers(o)
 		return lifecycle.Timers{Of: name, Heartbeat: heartbeat, Election: election}
 	}
 	var existing []lifecycle.Timers
@@ -135,7 +137,7 @@ func (ro *RolloutObserver) startupCheckPod(now time.Time) model.StartupCheckPod 
 	if p.Deleting && ptr.Deref(pod.DeletionGracePeriodSeconds, 1) > 0 { // after a forced deletion only a finalizer can keep it
 		p.EndOverdueFor = max(now.Sub(pod.DeletionTimestamp.Time), 0)
 	}
-	check := kube.ResultOf(pod, resource.StartupCheckContainer)
+	check := kube.ResultOf(pod, memberpod.StartupCheckContainer)
 	p.Result, p.Message = startupResultOf(check)
 	p.EndedByNode = p.Result != model.StartupPassed && p.Result != model.StartupRefused && isDisrupted(pod)
 	if p.Result == model.StartupUnknown {
@@ -174,7 +176,7 @@ func startupResultOf(r kube.Result) (model.StartupResult, string) {
 		return model.StartupPassed, ""
 	case r.State != kube.Ended && r.State != kube.Prevented:
 		return model.StartupUnknown, ""
-	case !resource.IsOwnContainer(r.Container):
+	case !memberpod.IsOwnContainer(r.Container):
 		return model.StartupPrevented, fmt.Sprintf("the container %s, which the operator did not add, exited with code %d",
 			r.Container, end.ExitCode)
 	case end.Reason == "OOMKilled":

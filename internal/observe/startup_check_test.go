@@ -10,6 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -19,7 +22,7 @@ func stateWithNewVersion() *State {
 	c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "db", UID: "uid"}
 	c.Spec.Version, c.Spec.Replicas = "3.6.14", new(int32(1))
 	m := resource.Member(c, resource.MemberIntent{Ordinal: 1})
-	record := resource.TemplateOf(m)
+	record := intent.TemplateOf(m)
 	c.Status.Template = &record
 	c.Spec.Version = "3.6.16"
 	return &State{Cluster: c, Members: []*Member{{Object: m}}}
@@ -28,7 +31,7 @@ func stateWithNewVersion() *State {
 // recordStartupCheck records r as the result of a startup check of the current spec. The API calls this check a rehearsal.
 func (s *State) recordStartupCheck(r v1alpha2.RehearsalResult) {
 	s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{
-		Template: resource.StartupCheckHash(s.Cluster), Result: r, Time: metav1.NewTime(noon.Add(-time.Minute)),
+		Template: intent.StartupCheckHash(s.Cluster), Result: r, Time: metav1.NewTime(noon.Add(-time.Minute)),
 	}}
 }
 
@@ -63,7 +66,7 @@ func TestRiskySettingsWaitForStartupCheck(t *testing.T) {
 		{"a paused cluster", func(s *State) { s.Cluster.Spec.Replicas = new(int32(0)) }, false, "3.6.14", ""},
 		{"a template whose rollout has failed", func(s *State) {
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{
-				Template: resource.TemplateHash(resource.Template(s.Cluster)),
+				Template: intent.TemplateHash(intent.Template(s.Cluster)),
 			}}
 		}, false, "3.6.14", ""},
 		{"timers that conflict with those of a member", func(s *State) {
@@ -84,13 +87,13 @@ func TestRiskySettingsWaitForStartupCheck(t *testing.T) {
 	}
 }
 
-var firstMemberName = resource.MemberName("db", "uid", 1)
+var firstMemberName = identity.MemberName("db", "uid", 1)
 
 // Each case describes the Pod of the startup check. StartupRefused means that the settings are at fault. StartupPrevented means that the
 // check ended without showing whether they work.
 func TestStartupCheckResultComesFromPod(t *testing.T) {
 	state := func(s corev1.ContainerState) []corev1.ContainerStatus {
-		return []corev1.ContainerStatus{{Name: resource.StartupCheckContainer, Image: "etcd:v3.6.16", State: s}}
+		return []corev1.ContainerStatus{{Name: memberpod.StartupCheckContainer, Image: "etcd:v3.6.16", State: s}}
 	}
 	ended := func(code int32, reason, message string) func(*corev1.Pod) {
 		return func(p *corev1.Pod) {

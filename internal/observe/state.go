@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/autoscaler"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/compaction"
@@ -250,7 +251,7 @@ func (s *State) Desired(kind model.ObjectKind, observed model.Cluster) client.Ob
 	case model.ClientService:
 		return s.clientService()
 	default:
-		if resource.IsJoining(s.Cluster) {
+		if intent.IsJoining(s.Cluster) {
 			return resource.JoinBudget(s.Cluster, int32(max(desiredReplicas(s.Cluster), len(s.Members))))
 		}
 		voters := s.countVoters() + s.countPromotable()

@@ -17,6 +17,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -25,12 +28,12 @@ import (
 // readTLS reads the trusted CAs and the operator's certificate for the members' client ports. Without them the operator cannot
 // query members with TLS, but the rest of the observation continues.
 func (o *Observer) readTLS(ctx context.Context, from client.Reader, s *State) {
-	bundle := resource.BundleOf(s.Cluster, resource.ClientPlane)
+	bundle := intent.BundleOf(s.Cluster, identity.ClientPlane)
 	if bundle == "" {
 		return
 	}
 	mutual := slices.ContainsFunc(s.Members, requiresClientCertificates) ||
-		(resource.IsJoining(s.Cluster) && resource.StageOf(s.Cluster, resource.ClientPlane) == v1alpha2.TLSMutual)
+		(intent.IsJoining(s.Cluster) && intent.StageOf(s.Cluster, identity.ClientPlane) == v1alpha2.TLSMutual)
 	s.ClientTLS, s.tlsError = o.clientTLS(ctx, from, s, bundle, mutual)
 }
 
@@ -39,20 +42,20 @@ func (o *Observer) readTLS(ctx context.Context, from client.Reader, s *State) {
 func (s *State) isTrustUnknown() bool {
 	c := s.Cluster
 	if c.Status.ClusterID == "" {
-		return len(s.Members) == 0 && !resource.HasReachedTLSStage(c)
+		return len(s.Members) == 0 && !intent.HasReachedTLSStage(c)
 	}
-	isUnrecorded := func(p resource.Plane) bool {
-		wanted, _ := resource.WantsTLS(c, p)
-		return wanted && resource.StageOf(c, p) == v1alpha2.TLSPlain && s.HasCertificates(p)
+	isUnrecorded := func(p identity.Plane) bool {
+		wanted, _ := intent.WantsTLS(c, p)
+		return wanted && intent.StageOf(c, p) == v1alpha2.TLSPlain && s.HasCertificates(p)
 	}
-	mayBeLost := c.Status.Template == nil && !resource.IsJoining(c) // the stage cannot change during a join
-	return mayBeLost && (isUnrecorded(resource.ClientPlane) || isUnrecorded(resource.PeerPlane))
+	mayBeLost := c.Status.Template == nil && !intent.IsJoining(c) // the stage cannot change during a join
+	return mayBeLost && (isUnrecorded(identity.ClientPlane) || isUnrecorded(identity.PeerPlane))
 }
 
 // HasCertificates reports whether a member starts with a certificate on a plane.
-func (s *State) HasCertificates(p resource.Plane) bool {
+func (s *State) HasCertificates(p identity.Plane) bool {
 	return slices.ContainsFunc(s.Members, func(m *Member) bool {
-		_, secured := resource.MemberTrust(m.Object, p)
+		_, secured := intent.MemberTrust(m.Object, p)
 		return secured
 	})
 }
@@ -68,7 +71,7 @@ func (o *Observer) findMissingCertificates(ctx context.Context, s *State) {
 	}
 	for _, m := range s.Members {
 		next := m.Object.DeepCopy()
-		resource.UpdateForRestart(s.Cluster, next, next.Spec.PeerURL, false) // it may no longer need the certificates that it has
+		intent.UpdateForRestart(s.Cluster, next, next.Spec.PeerURL, false) // it may no longer need the certificates that it has
 		for _, mount := range resource.Mounts(next) {
 			m.lacksCertificate = m.lacksCertificate || apierrors.IsNotFound(o.Cached.Get(ctx, client.ObjectKeyFromObject(mount), mount))
 		}
@@ -83,7 +86,7 @@ var errNoOperatorCertificate = errors.New("the operator's client certificate is 
 
 // rejectsOperatorCertificate reports whether none of the CAs in the Pod of m has issued the operator's certificate.
 func (o *Observer) rejectsOperatorCertificate(ctx context.Context, s *State, m *Member) bool {
-	hash, _ := resource.PodTrust(m.Pod, s.Cluster.Name, resource.ClientPlane)
+	hash, _ := memberpod.PodTrust(m.Pod, s.Cluster.Name, identity.ClientPlane)
 	if hash == "" || s.ClientTLS == nil || len(s.ClientTLS.Certificates) == 0 {
 		return false
 	}
@@ -93,23 +96,23 @@ func (o *Observer) rejectsOperatorCertificate(ctx context.Context, s *State, m *
 
 // rejectsAllPeers reports whether all CAs for peers in the Pod of m have expired.
 func (o *Observer) rejectsAllPeers(ctx context.Context, s *State, m *Member) bool {
-	hash, _ := resource.PodTrust(m.Pod, s.Cluster.Name, resource.PeerPlane)
+	hash, _ := memberpod.PodTrust(m.Pod, s.Cluster.Name, identity.PeerPlane)
 	if hash == "" {
 		return false
 	}
-	trusted, err := readPlaneTrust(ctx, o.Cached, s.Cluster, resource.PeerPlane, hash)
+	trusted, err := readPlaneTrust(ctx, o.Cached, s.Cluster, identity.PeerPlane, hash)
 	isValid := func(ca *x509.Certificate) bool { return o.Now().Before(ca.NotAfter) }
 	return err == nil && !slices.ContainsFunc(trusted.Certificates(), isValid)
 }
 
 // readTrust reads the CA bundle with this hash, which members trust on their client ports.
 func readTrust(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, hash string) (pki.Bundle, error) {
-	return readPlaneTrust(ctx, from, c, resource.ClientPlane, hash)
+	return readPlaneTrust(ctx, from, c, identity.ClientPlane, hash)
 }
 
-func readPlaneTrust(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, p resource.Plane, hash string) (pki.Bundle, error) {
+func readPlaneTrust(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, p identity.Plane, hash string) (pki.Bundle, error) {
 	var config corev1.ConfigMap
-	name := resource.TrustName(c.Name, p, hash)
+	name := identity.TrustName(c.Name, p, hash)
 	if err := from.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: name}, &config); err != nil {
 		return pki.Bundle{}, fmt.Errorf("get the members' CA bundle: %w", err)
 	}
@@ -122,14 +125,14 @@ func readPlaneTrust(ctx context.Context, from client.Reader, c *v1alpha2.EtcdClu
 
 // requiresClientCertificates reports whether a member requires client certificates, now or after its next start.
 func requiresClientCertificates(m *Member) bool {
-	hash, _ := resource.PodTrust(m.Pod, m.Object.Spec.ClusterName, resource.ClientPlane)
+	hash, _ := memberpod.PodTrust(m.Pod, m.Object.Spec.ClusterName, identity.ClientPlane)
 	return hash != "" || (m.Object.Spec.TLS != nil && m.Object.Spec.TLS.ClientMTLS)
 }
 
 // memberTarget returns how to connect to a member.
 func (o *Observer) memberTarget(s *State, m *Member) (etcd.Target, error) {
 	object := asRunning(m)
-	t := etcd.Target{Endpoint: o.ClientURL(object), Pod: PodOf(object), MinPingInterval: resource.MinPingInterval(object.Spec.Options)}
+	t := etcd.Target{Endpoint: o.ClientURL(object), Pod: PodOf(object), MinPingInterval: intent.MinPingInterval(object.Spec.Options)}
 	t.Limits = limitsOf(object.Spec.Options, m)
 	if !servesTLS(object) {
 		return t, nil
@@ -144,7 +147,7 @@ func (o *Observer) memberTarget(s *State, m *Member) (etcd.Target, error) {
 // asRunning returns the EtcdMember of m with the TLS settings for clients that its Pod was created with. The EtcdMember
 // itself may already describe the next start.
 func asRunning(m *Member) *v1alpha2.EtcdMember {
-	_, runs := resource.PodTrust(m.Pod, m.Object.Spec.ClusterName, resource.ClientPlane)
+	_, runs := memberpod.PodTrust(m.Pod, m.Object.Spec.ClusterName, identity.ClientPlane)
 	if m.Pod == nil || runs == servesTLS(m.Object) {
 		return m.Object
 	}
@@ -193,12 +196,12 @@ func (o *Observer) clientTLS(ctx context.Context, from client.Reader, s *State, 
 	if err != nil {
 		return nil, err
 	}
-	trusted = trusted.Without(resource.ClientsOnlyCAs(s.Cluster, resource.ClientPlane))
+	trusted = trusted.Without(intent.ClientsOnlyCAs(s.Cluster, identity.ClientPlane))
 	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: trusted.Pool()}
 	if !mutual {
 		return config, nil
 	}
-	name := resource.OperatorClientName(s.Cluster.Name) // if the user provides the certificate, this Secret holds a checked copy
+	name := identity.OperatorClientName(s.Cluster.Name) // if the user provides the certificate, this Secret holds a checked copy
 	var secret corev1.Secret
 	err = from.Get(ctx, types.NamespacedName{Namespace: s.Cluster.Namespace, Name: name}, &secret)
 	if apierrors.IsNotFound(err) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -29,7 +30,7 @@ func (o *Observer) queryLearnersByMetrics(ctx context.Context, s *State) {
 
 // hasOtherTokens reports whether m may reject the tokens of another member.
 func (s *State) hasOtherTokens(m *Member) bool {
-	return resource.IsJoining(s.Cluster) || slices.ContainsFunc(s.Members, func(o *Member) bool {
+	return intent.IsJoining(s.Cluster) || slices.ContainsFunc(s.Members, func(o *Member) bool {
 		return (o.Pod != nil && resource.TokenKeyOf(o.Pod) != resource.TokenKeyOf(m.Pod)) || resource.HasLostTokenKey(o.Pod)
 	})
 }
@@ -37,5 +38,5 @@ func (s *State) hasOtherTokens(m *Member) bool {
 // needsNewTokenKey reports whether m has to restart because its JWT signing key is lost: the next member that starts would reject its
 // tokens. The only member of a cluster keeps running.
 func needsNewTokenKey(members []*Member, m *Member) bool {
-	return resource.HasLostTokenKey(m.Pod) && len(members) > 1 && (!resource.IsStale(m.Object, m.Pod) || resource.IsOnDelete(m.Object))
+	return resource.HasLostTokenKey(m.Pod) && len(members) > 1 && (!resource.IsStale(m.Object, m.Pod) || intent.IsOnDelete(m.Object))
 }

@@ -15,8 +15,11 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -114,7 +117,7 @@ func (s *State) buildVersions(now time.Time) model.Versions {
 	if t := s.Cluster.Status.Template; t != nil {
 		v.LastCommon = t.Version
 	}
-	if consent := resource.MissingConsent(s.Cluster, s.StoredVersion); consent != "" {
+	if consent := intent.MissingConsent(s.Cluster, s.StoredVersion); consent != "" {
 		v.Withheld = model.WithheldDowngrade{Version: s.StoredVersion, Consent: v1alpha2.AnnotationAllowDowngrade + "=" + consent}
 	}
 	if d := recordedDowngrade(s.Cluster); d != nil {
@@ -129,8 +132,8 @@ func (s *State) buildVersions(now time.Time) model.Versions {
 			one.Runs = st.Version
 			one.Storage = st.StorageVersion
 		}
-		if m.Pod != nil && resource.IsOnDelete(m.Object) && resource.IsStale(m.Object, m.Pod) {
-			one.KeepsUntilDeleted = cmp.Or(resource.VersionOf(m.Pod), one.Runs)
+		if m.Pod != nil && intent.IsOnDelete(m.Object) && resource.IsStale(m.Object, m.Pod) {
+			one.KeepsUntilDeleted = cmp.Or(memberpod.VersionOf(m.Pod), one.Runs)
 		}
 		v.Members = append(v.Members, one)
 	}
@@ -145,7 +148,7 @@ func (s *State) buildVersions(now time.Time) model.Versions {
 func (s *State) setDefaultVersion() {
 	c := s.Cluster
 	s.StoredVersion = c.Spec.Version
-	c.Spec.Version = resource.WantedVersion(c)
+	c.Spec.Version = intent.WantedVersion(c)
 	s.keepPatchOfMembers()
 	if newest := newestTemplate(s.Members); c.Spec.Version == "" && newest != nil {
 		c.Spec.Version = newest.Version
@@ -163,7 +166,7 @@ func (s *State) needsNewerEtcd() bool {
 		f := m.Object.Status.Failure
 		return f != nil && f.Reason == v1alpha2.FailureVersionRefused && f.RestartCount >= 0 && m.Pod != nil &&
 			string(m.Pod.UID) == o.Status.PodUID && !resource.IsStale(o, m.Pod) &&
-			resource.StartHash(resource.TemplateOf(o)) == resource.StartHash(*t)
+			intent.StartHash(intent.TemplateOf(o)) == intent.StartHash(*t)
 	})
 }
 
@@ -203,10 +206,10 @@ func (s *State) expiringCertificates(now time.Time) string {
 		client = tls.Client
 		peer = tls.Peer
 	}
-	if wanted, _ := resource.WantsTLS(s.Cluster, resource.ClientPlane); wanted && expiresSoon(client, now) {
+	if wanted, _ := intent.WantsTLS(s.Cluster, identity.ClientPlane); wanted && expiresSoon(client, now) {
 		return "the members' server certificates expire within an hour or at an unknown time: see the condition TLSReady"
 	}
-	if resource.PeerTLSOf(s.Cluster) != nil && expiresSoon(peer, now) {
+	if intent.PeerTLSOf(s.Cluster) != nil && expiresSoon(peer, now) {
 		return "the members' peer certificates expire within an hour or at an unknown time: see the condition TLSReady"
 	}
 	return ""
@@ -326,7 +329,7 @@ func (s *State) UpgradeSnapshot(now time.Time) *v1alpha2.EtcdSnapshot {
 func usualSnapshotSpec(
 	snapshots []*v1alpha2.EtcdSnapshot, schedules []*v1alpha2.EtcdSnapshotSchedule,
 ) (spec v1alpha2.EtcdSnapshotSpec, ok bool) {
-	own := slices.DeleteFunc(slices.Clone(snapshots), resource.IsStoredWithOriginal)
+	own := slices.DeleteFunc(slices.Clone(snapshots), identity.IsStoredWithOriginal)
 	switch {
 	case len(schedules) > 0:
 		active := max(0, slices.IndexFunc(schedules, func(o *v1alpha2.EtcdSnapshotSchedule) bool { return !o.Spec.Suspend }))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -58,7 +59,7 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 			}
 			if !tc.unchecked {
 				s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{
-					Template: resource.StartupCheckHash(s.Rollout(choice).Requested()), Result: v1alpha2.RehearsalPassed,
+					Template: intent.StartupCheckHash(s.Rollout(choice).Requested()), Result: v1alpha2.RehearsalPassed,
 				}}
 			}
 			if got := s.Rollout(choice).Target().Spec; got.Version != tc.version || (got.Options != nil) != tc.options {
@@ -87,7 +88,7 @@ func TestSettingsThatTheStartupCheckDoesNotCoverGoAheadIfItIsDelayed(t *testing.
 			choice.SkipsStartupCheck = true // BuildCluster sets this whenever an obstacle blocks the check
 			s.Cluster.Spec.Options.ElectionTimeoutMilliseconds = new(int32(6000))
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{
-				Template: resource.StartupCheckHash(s.Rollout(choice).Requested()), Result: v1alpha2.RehearsalPassed,
+				Template: intent.StartupCheckHash(s.Rollout(choice).Requested()), Result: v1alpha2.RehearsalPassed,
 			}}
 		}, true},
 	} {
@@ -138,7 +139,7 @@ func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
 		{"etcd refuses the options", func(s *State) { s.recordStartupCheck(v1alpha2.RehearsalFailed) }, true},
 		{"a member failed to start with the new settings", func(s *State) {
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{
-				Template: resource.TemplateHash(resource.Template(s.Cluster)),
+				Template: intent.TemplateHash(intent.Template(s.Cluster)),
 			}}
 		}, false},
 		{"volumes that cannot grow", func(s *State) { s.classes = map[string]class{"fast": classNotExpandable} }, false},

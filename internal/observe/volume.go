@@ -17,9 +17,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // class is what is known about a StorageClass. If the operator may not read it, it is classUnknown, and expansion is
@@ -44,7 +45,7 @@ const nodeExpansionTimeout = time.Minute
 func (s *State) readClasses(ctx context.Context, from client.Reader) {
 	wanted := ptr.Deref(s.Cluster.Spec.Storage.MaxSize, s.Cluster.Spec.Storage.Size)
 	for _, m := range s.Members {
-		if !resource.SizeOf(m.PVC, wanted).IsTooSmall() {
+		if !storage.SizeOf(m.PVC, wanted).IsTooSmall() {
 			continue
 		}
 		name := className(m.PVC)
@@ -82,7 +83,7 @@ func className(pvc *corev1.PersistentVolumeClaim) string {
 
 // canExpand reports whether the volume of m can reach the desired size without being replaced, or already has it.
 func (classes storageClasses) canExpand(target *v1alpha2.EtcdCluster, m *Member) bool {
-	if !resource.SizeOf(m.PVC, target.Spec.Storage.Size).IsTooSmall() {
+	if !storage.SizeOf(m.PVC, target.Spec.Storage.Size).IsTooSmall() {
 		return true
 	}
 	name := className(m.PVC)
@@ -92,7 +93,7 @@ func (classes storageClasses) canExpand(target *v1alpha2.EtcdCluster, m *Member)
 	}
 	seemsFixed := classes[name] == classUnknown && kube.ClassCannotExpand.IsIn(refusal)
 	isFixed := name == "" || classes[name] == classNotExpandable || seemsFixed
-	return !isFixed && !kube.PVCCannotShrink.IsIn(refusal) && !resource.Infeasible(m.PVC)
+	return !isFixed && !kube.PVCCannotShrink.IsIn(refusal) && !storage.Infeasible(m.PVC)
 }
 
 // expansionCondition returns the member controller's condition for the expansion of m's volume, or nil.
@@ -106,7 +107,7 @@ func isExpansionRefused(c *metav1.Condition) bool {
 
 // needsOtherSize reports whether the size in the EtcdMember has to change to the desired size. It can go down only as long as the volume
 // has not reached the larger size that the EtcdMember asks for.
-func needsOtherSize(m *Member, volume resource.VolumeSize, wanted apiresource.Quantity) bool {
+func needsOtherSize(m *Member, volume storage.VolumeSize, wanted apiresource.Quantity) bool {
 	requested := m.Object.Spec.Storage.Size
 	switch requested.Cmp(wanted) {
 	case -1:
@@ -122,7 +123,7 @@ func (classes storageClasses) diskState(target *v1alpha2.EtcdCluster, m *Member,
 	if m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		return model.Disk{}
 	}
-	size := resource.SizeOf(m.PVC, target.Spec.Storage.Size)
+	size := storage.SizeOf(m.PVC, target.Spec.Storage.Size)
 	d := model.Disk{
 		TooSmall:      size.IsTooSmall(),
 		NotRequested:  needsOtherSize(m, size, target.Spec.Storage.Size),
@@ -166,7 +167,7 @@ func restartOnlyChanges(m *Member, d model.Disk) (lacking []string) {
 // growsAtRestart reports whether the file system of m's volume seems to grow only when a Pod starts. It is true only
 // for a Pod that is older than the expansion, so that one restart is attempted and no more.
 func growsAtRestart(m *Member, now time.Time) bool {
-	since, pending := resource.PendingOnNode(m.PVC)
+	since, pending := storage.PendingOnNode(m.PVC)
 	return pending && m.Pod != nil && m.Pod.CreationTimestamp.Before(&since) && now.Sub(since.Time) >= nodeExpansionTimeout
 }
 
@@ -179,10 +180,10 @@ func (s *State) wrongOwners() (differing []model.Ownership) {
 		}
 	}
 	for _, pvc := range pvcs {
-		retain := resource.Retains(s.Cluster, pvc)
-		ours := pvc.DeletionTimestamp == nil && !resource.IsCopy(pvc) &&
-			(resource.IsOwnedPVC(pvc, s.Cluster.UID) || s.inheritedOwner(pvc) != nil)
-		if ours && retain != resource.IsRetained(pvc) {
+		retain := storage.Retains(s.Cluster, pvc)
+		ours := pvc.DeletionTimestamp == nil && !identity.IsCopy(pvc) &&
+			(storage.IsOwnedPVC(pvc, s.Cluster.UID) || s.inheritedOwner(pvc) != nil)
+		if ours && retain != storage.IsRetained(pvc) {
 			differing = append(differing, model.Ownership{Volume: pvc.Name, Retain: retain})
 		}
 	}

@@ -11,9 +11,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // growthTimeout is how long an expansion may take before the cluster reports it. Some storage drivers never report a result.
@@ -40,15 +42,15 @@ func (s *State) setVolumeGrowth(c *plan.Facts, now time.Time) {
 }
 
 func (s *State) growingVolume(m *Member, now time.Time) model.GrowingVolume {
-	size := resource.SizeOf(m.PVC, resource.RequestedSize(m.Object))
-	usable := resource.UsableSize(m.Object)
+	size := storage.SizeOf(m.PVC, intent.RequestedSize(m.Object))
+	usable := intent.UsableSize(m.Object)
 	if size.Capacity.IsZero() {
 		return model.GrowingVolume{}
 	}
 	name := className(m.PVC)
 	v := model.GrowingVolume{
 		Member: m.Object.Name, Usable: usable.Value(), Requested: size.Desired.Value(), Capacity: size.Capacity.Value(),
-		MaxWALSize:    resource.MaxWALBytes(m.Pod),
+		MaxWALSize:    memberpod.MaxWALBytes(m.Pod),
 		NotExpandable: name == "" || s.classes[name] == classNotExpandable || s.classes[name] == classGone,
 	}
 	if size.Desired.Equal(m.Object.Spec.Storage.Size) { // a user has asked for this size: see diskState
@@ -66,9 +68,9 @@ func (s *State) growingVolume(m *Member, now time.Time) model.GrowingVolume {
 // needsGrownQuota reports whether m should restart to get the larger --quota-backend-bytes that its expanded volume allows. A standby
 // does not wait until it is nearly full, because its restart affects no clients.
 func (s *State) needsGrownQuota(m *Member) bool {
-	usable := resource.UsableSize(m.Object)
+	usable := intent.UsableSize(m.Object)
 	isRespondingStandby := s.standbySize > 0
-	return needsQuotaOf(m, usable) || (isRespondingStandby && quotaOf(m) < resource.Quota(m.Object.Spec.Options, usable))
+	return needsQuotaOf(m, usable) || (isRespondingStandby && quotaOf(m) < intent.Quota(m.Object.Spec.Options, usable))
 }
 
 func (s *State) memberWithOldClass() string {
@@ -112,7 +114,7 @@ func (s *State) GrownVolumeSize() *apiresource.Quantity {
 		if g := m.Object.Spec.VolumeGrowth; g != nil && g.Reached.Cmp(m.Object.Spec.Storage.Size) > 0 {
 			reached = append(reached, g.Reached)
 		}
-		if size, ok := sizeAbove(m.PVC, resource.RequestedSize(m.Object)); ok && m.Object.Status.IsVoter {
+		if size, ok := sizeAbove(m.PVC, intent.RequestedSize(m.Object)); ok && m.Object.Status.IsVoter {
 			reached = append(reached, size)
 		}
 	}
@@ -133,6 +135,6 @@ func (s *State) GrownVolumeSize() *apiresource.Quantity {
 // sizeAbove returns the size that a PVC requests and has, if that is above expected. More capacity than was requested does not count:
 // a local disk has the size that it has.
 func sizeAbove(pvc *corev1.PersistentVolumeClaim, expected apiresource.Quantity) (apiresource.Quantity, bool) {
-	size := resource.SizeOf(pvc, expected)
+	size := storage.SizeOf(pvc, expected)
 	return size.Requested, size.Requested.Cmp(expected) > 0 && size.Capacity.Cmp(size.Requested) >= 0
 }

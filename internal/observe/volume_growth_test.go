@@ -9,7 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func TestOnlyMemberThatAFullVolumeHasStoppedGetsRoom(t *testing.T) {
@@ -23,8 +25,8 @@ func TestOnlyMemberThatAFullVolumeHasStoppedGetsRoom(t *testing.T) {
 		t.Errorf("the quota, which stands for the size of its database, is %d; it restarts for %q", got.Quota, got.RestartChanges)
 	}
 
-	m.Object.Spec.VolumeGrowth = resource.Growth(2<<30, 1<<30)
-	resource.Expand(m.Object, m.PVC)
+	m.Object.Spec.VolumeGrowth = intent.Growth(2<<30, 1<<30)
+	storage.Expand(m.Object, m.PVC)
 	m.PVC.Status.Conditions = []corev1.PersistentVolumeClaimCondition{{
 		Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue,
 		LastTransitionTime: metav1.NewTime(noon.Add(-time.Hour)),
@@ -59,7 +61,7 @@ func TestStandbyGetsTheQuotaOfItsGrownVolume(t *testing.T) {
 	m.Probe = ProbeResult{}
 	m.Object.Spec.Storage.Size = apiresource.MustParse("1Gi")
 	m.Pod = resource.Pod(m.Object, resource.PodIntent{})
-	m.Object.Spec.VolumeGrowth = resource.Growth(2<<30, 2<<30)
+	m.Object.Spec.VolumeGrowth = intent.Growth(2<<30, 2<<30)
 	if !s.needsGrownQuota(m) {
 		t.Error("its first Pod stays")
 	}

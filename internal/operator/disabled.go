@@ -9,13 +9,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 )
 
 // runsWhileDisabled lists the controllers that still reconcile a cluster with the annotation reconcile=disabled, and what they do then.
-// They check resource.IsDisabled themselves. All other controllers skip such a cluster, so a new controller is safe by default.
+// They check intent.IsDisabled themselves. All other controllers skip such a cluster, so a new controller is safe by default.
 var runsWhileDisabled = map[string]string{
 	"cluster":       "updates the status",
 	"member":        "updates the status, and finishes the deletion of a member",
@@ -82,7 +82,7 @@ func (r *disablingReader) Get(ctx context.Context, key client.ObjectKey, o clien
 		return err
 	}
 	c, isCluster := o.(*v1alpha2.EtcdCluster)
-	if isCluster && resource.IsDisabled(c) && ctx.Value(stopsIfDisabled{}) != nil {
+	if isCluster && intent.IsDisabled(c) && ctx.Value(stopsIfDisabled{}) != nil {
 		return errDisabled
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 var errNoAddress = errors.New("the Pod has no IP address")
@@ -29,7 +29,7 @@ func (d *podDialer) connectPod(ctx context.Context, name etcd.Pod, port string) 
 	if err := d.pods.Get(ctx, key, pod, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("read the address of Pod %s: %w", key, err)
 	}
-	if pod.Status.PodIP == "" || resource.HasEnded(pod) {
+	if pod.Status.PodIP == "" || memberpod.HasEnded(pod) {
 		return nil, fmt.Errorf("connect to Pod %s: %w", key, errNoAddress)
 	}
 	return d.tcp.DialContext(ctx, "tcp", net.JoinHostPort(pod.Status.PodIP, port))

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -29,7 +30,7 @@ func maintain(c *v1alpha2.EtcdCluster, objects []resource.Object) {
 		case *corev1.PersistentVolumeClaim:
 			resource.MarkPVC(member(c), o)
 		case *corev1.Secret:
-			resource.AddMetadata(c, o)
+			identity.AddMetadata(c, o)
 		default:
 			objects[i] = resource.ApplyDesired(desired, o)
 		}

@@ -13,6 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // Object is any Kubernetes object.
@@ -23,7 +25,7 @@ type Object interface {
 
 // IsCurrent reports whether actual already has everything that desired asks for, so that no write is needed.
 func IsCurrent(desired, actual Object) bool {
-	return isUnchanged(ApplyDesired(desired, actual), actual)
+	return intent.IsUnchanged(ApplyDesired(desired, actual), actual)
 }
 
 // OutdatedFields names the fields of the metadata and the spec that ApplyDesired would change, such as spec.type.
@@ -43,19 +45,14 @@ func OutdatedFields(desired, actual Object) (names []string) {
 	return slices.Compact(names)
 }
 
-// isUnchanged compares a value with an edited copy. It tries the faster DeepEqual first, because the two are usually identical.
-func isUnchanged(edited, original any) bool {
-	return reflect.DeepEqual(edited, original) || equality.Semantic.DeepEqual(edited, original)
-}
-
 // ApplyDesired returns a copy of actual with everything set that desired asks for. Values that others or the API server added stay. It
 // corrects the metadata, the spec of Services, NetworkPolicies and PodDisruptionBudgets, and the data of ConfigMaps. An object without a
 // controller, for example from a backup, gets the owners of desired.
 func ApplyDesired(desired, actual Object) Object {
 	corrected := actual.DeepCopyObject().(Object)
-	removeAdded(corrected)
+	identity.RemoveAdded(corrected)
 	SetLabels(desired, corrected)
-	corrected.SetAnnotations(mergeMaps(corrected.GetAnnotations(), desired.GetAnnotations()))
+	corrected.SetAnnotations(identity.MergeMaps(corrected.GetAnnotations(), desired.GetAnnotations()))
 	if metav1.GetControllerOf(actual) == nil {
 		corrected.SetOwnerReferences(append(actual.GetOwnerReferences(), desired.GetOwnerReferences()...))
 	}
@@ -77,14 +74,15 @@ func ApplyDesired(desired, actual Object) Object {
 // RefreshPod copies the labels and annotations of desired to a member Pod. It skips creationAnnotations, unless users set or remove one in
 // spec.additionalMetadata.
 func RefreshPod(desired, pod metav1.Object) {
-	fromSpec := append(AddedKeys(desired, v1alpha2.AnnotationAddedAnnotations), AddedKeys(pod, v1alpha2.AnnotationAddedAnnotations)...)
+	fromSpec := append(identity.AddedKeys(desired, v1alpha2.AnnotationAddedAnnotations),
+		identity.AddedKeys(pod, v1alpha2.AnnotationAddedAnnotations)...)
 	annotations := maps.Clone(desired.GetAnnotations())
 	maps.DeleteFunc(annotations, func(key, _ string) bool {
 		return slices.Contains(creationAnnotations, key) && !slices.Contains(fromSpec, key)
 	})
-	removeAdded(pod)
+	identity.RemoveAdded(pod)
 	SetLabels(desired, pod)
-	pod.SetAnnotations(mergeMaps(pod.GetAnnotations(), annotations))
+	pod.SetAnnotations(identity.MergeMaps(pod.GetAnnotations(), annotations))
 }
 
 // HasCurrentMetadata reports whether RefreshPod would change nothing.
@@ -97,7 +95,7 @@ func HasCurrentMetadata(desired, pod *corev1.Pod) bool {
 // SetLabels copies the labels of desired to actual. It copies no annotations, because a PVC's annotations say for which member
 // the volume was created.
 func SetLabels(desired, actual metav1.Object) {
-	actual.SetLabels(mergeMaps(actual.GetLabels(), desired.GetLabels()))
+	actual.SetLabels(identity.MergeMaps(actual.GetLabels(), desired.GetLabels()))
 }
 
 // applyServiceSpec copies the fields that the operator sets. It keeps what the API server assigns: addresses, IP families and node ports.
@@ -119,16 +117,4 @@ func applyServiceSpec(from, to *corev1.ServiceSpec) {
 	if from.ClusterIP != "" {
 		to.ClusterIP = from.ClusterIP
 	}
-}
-
-func mergeMaps(actual, desired map[string]string) map[string]string {
-	if len(desired) == 0 {
-		return actual
-	}
-	merged := maps.Clone(actual)
-	if merged == nil {
-		merged = map[string]string{}
-	}
-	maps.Copy(merged, desired)
-	return merged
 }

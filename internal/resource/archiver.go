@@ -6,16 +6,17 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // This file builds the helper Pods of a continuous backup. The archiver uploads changes, the pruner deletes old segments, and the
@@ -36,9 +37,6 @@ const (
 	pruneTimeout = time.Hour
 )
 
-// maxRecordedSpec keeps the task of an agent below the 128 KiB that Linux allows for one argument.
-const maxRecordedSpec = 64 << 10
-
 // archiverMemory is the minimum memory limit of an archiver, because one etcd response can have 64 MiB.
 var archiverMemory = resource.MustParse("384Mi")
 
@@ -57,21 +55,23 @@ type ArchiveNotes struct {
 }
 
 // IsArchiver reports whether a Pod stores the changes of a cluster.
-func IsArchiver(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentArchiver }
+func IsArchiver(pod *corev1.Pod) bool {
+	return pod.Labels[identity.LabelComponent] == componentArchiver
+}
 
 // IsPruner reports whether a Pod deletes old changes from an archive.
-func IsPruner(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentPruner }
+func IsPruner(pod *corev1.Pod) bool { return pod.Labels[identity.LabelComponent] == componentPruner }
 
 // IsFinalRevisionPod reports whether a Pod reads the volume of a paused member for an archive.
 func IsFinalRevisionPod(pod *corev1.Pod) bool {
-	return pod.Labels[labelComponent] == componentFinalRevision
+	return pod.Labels[identity.LabelComponent] == componentFinalRevision
 }
 
 // ArchivePodLabels select all archive Pods of c. The cache only holds Pods with LabelCluster. The value is not a valid cluster name, so no
 // member selector matches it. Nor is it empty, as on other helper Pods: PodSelector would then list all archivers of the namespace in every
 // reconcile.
 func ArchivePodLabels(c *v1alpha2.EtcdCluster) map[string]string {
-	return map[string]string{v1alpha2.LabelCluster: "archive_" + digest(string(c.UID), 16)}
+	return map[string]string{v1alpha2.LabelCluster: "archive_" + identity.Digest(string(c.UID), 16)}
 }
 
 // NotesOf returns a Pod's notes. An invalid annotation yields empty notes, so the Pod counts as outdated.
@@ -82,7 +82,7 @@ func NotesOf(pod *corev1.Pod) (notes ArchiveNotes) {
 
 // SetNotes records notes on a Pod.
 func SetNotes(pod *corev1.Pod, notes ArchiveNotes) {
-	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationNotes, encodeJSON(notes))
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationNotes, identity.EncodeJSON(notes))
 }
 
 // OrdersOf returns an archiver's orders. An invalid annotation yields empty orders, so the operator writes them again.
@@ -93,27 +93,14 @@ func OrdersOf(pod *corev1.Pod) (orders task.Orders) {
 
 // SetOrders writes the orders into the annotation that the archiver reads through the downward API.
 func SetOrders(pod *corev1.Pod, orders task.Orders) {
-	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationOrders, encodeJSON(orders))
-}
-
-// SyncRequest identifies the pause, recovery or compaction before which archivers must upload all changes. It is empty if none is pending.
-func SyncRequest(c *v1alpha2.EtcdCluster) string {
-	switch planned := c.Status.Compaction; {
-	case ptr.Deref(c.Spec.Replicas, 1) == 0:
-		return fmt.Sprintf("pause-%d", c.Generation)
-	case IsStoppingMembers(c):
-		return c.Status.Recovery.Request.Token
-	case planned != nil && !planned.Done:
-		return fmt.Sprintf("compact-%d", planned.Revision)
-	}
-	return ""
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationOrders, identity.EncodeJSON(orders))
 }
 
 // timelineSettings describes the current timeline of a cluster.
 func timelineSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	settings := &task.ArchiveSettings{Namespace: c.Namespace, Cluster: c.Name, ClusterUID: string(c.UID), Parent: c.Status.RestoredFrom}
 	settings.Ancestors = c.Status.Ancestors
-	if origin := LastRecoverySource(c); settings.Parent == nil && origin != nil {
+	if origin := intent.LastRecoverySource(c); settings.Parent == nil && origin != nil {
 		timeline := cmp.Or(origin.ClusterID, c.Status.Recovery.PreviousClusterID)
 		if timeline != "" && timeline != c.Status.ClusterID {
 			settings.Parent = &v1alpha2.ArchivePoint{Timeline: timeline, Revision: origin.Revision}
@@ -122,47 +109,17 @@ func timelineSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	return settings
 }
 
-// IsBaseSnapshot reports whether s is a base snapshot of a continuous backup: a restore replays the archived changes on top of it.
-func IsBaseSnapshot(s *v1alpha2.EtcdSnapshot) bool {
-	return s.Annotations[v1alpha2.AnnotationArchiveBase] == "true"
-}
-
 // BaseSnapshotSettings returns what an agent needs to register a snapshot of c as a base snapshot of the archive.
 func BaseSnapshotSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	settings := timelineSettings(c)
-	settings.Spec = ArchivedSpec(c)
+	settings.Spec = intent.ArchivedSpec(c)
 	return settings
-}
-
-// ArchivedSpec returns the spec that is stored with a backup of c, or nil if it is too large. It has the current volume size, and omits
-// one-time requests such as bootstrap and recovery. Of env and extraArgs it has only the names, because it is never encrypted.
-func ArchivedSpec(c *v1alpha2.EtcdCluster) json.RawMessage {
-	spec := task.RecordedSpec{EtcdClusterSpec: c.Spec}
-	for _, v := range c.Spec.Env {
-		spec.Omitted = append(spec.Omitted, "env."+v.Name)
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.Spec.ExtraArgs)) {
-		spec.Omitted = append(spec.Omitted, "extraArgs."+name)
-	}
-	spec.Env = nil
-	spec.ExtraArgs = nil
-	spec.Bootstrap = nil
-	spec.Recovery = nil
-	spec.Join = nil
-	spec.Standby = false
-	spec.ExposeWithoutAuthentication = ExposesWithoutAuthentication(c)
-	spec.Version = WantedVersion(c)
-	spec.Storage = StorageForRestore(c)
-	if text := encodeJSON(spec); len(text) <= maxRecordedSpec {
-		return json.RawMessage(text)
-	}
-	return nil
 }
 
 // Archiver returns the Pod that archives the current timeline of c, still without orders. Kubernetes chooses its name.
 func Archiver(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, in AgentIntent) *corev1.Pod {
 	t := task.Task{Location: s.Spec.Destination, ClusterID: c.Status.ClusterID, Archive: timelineSettings(c)}
-	t.Archive.Period = ArchivePeriod(s)
+	t.Archive.Period = intent.ArchivePeriod(s)
 	in.Kind = task.Archive
 	pod := archivePod(s, c, componentArchiver, t, in)
 	pod.GenerateName = s.Name + "-archiver-"
@@ -177,22 +134,14 @@ func Archiver(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, in Agen
 	addReloadableEtcdAccess(&pod.Spec, in)
 	addRotatableStoreAccess(&pod.Spec, s.Spec.Destination)
 	allowEviction(pod)
-	SetNotes(pod, ArchiveNotes{Digest: digest(encodeJSON(pod), 16), Timeline: c.Status.ClusterID})
+	SetNotes(pod, ArchiveNotes{Digest: identity.Digest(identity.EncodeJSON(pod), 16), Timeline: c.Status.ClusterID})
 	return pod
-}
-
-// ArchivePeriod returns how long the archiver of a schedule collects changes.
-func ArchivePeriod(s *v1alpha2.EtcdSnapshotSchedule) time.Duration {
-	if s.Spec.Continuous == nil || s.Spec.Continuous.Period == nil {
-		return task.DefaultPeriod
-	}
-	return s.Spec.Continuous.Period.Duration
 }
 
 // addReloadableEtcdAccess is like addEtcdAccess, but mounts the password: an environment variable would miss a rotation.
 func addReloadableEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	if in.Source.Root != "" {
-		pod.Containers[0].Env = append(pod.Containers[0].Env, corev1.EnvVar{Name: task.EnvEtcdUser, Value: RootUser})
+		pod.Containers[0].Env = append(pod.Containers[0].Env, corev1.EnvVar{Name: task.EnvEtcdUser, Value: intent.RootUser})
 		mountFiles(pod, volumeLogin, task.EtcdLoginRoot, []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{
 			Name: in.Source.Root, Optional: new(true),
 			Items: []corev1.KeyToPath{{Key: rootPassword, Path: task.PasswordFile}, {Key: rootNextPassword, Path: task.NextPasswordFile}},
@@ -205,7 +154,7 @@ func addReloadableEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 // addArchiverAntiAffinity avoids the node of another archiver of c, which may have failed. With less weight, it avoids the members' nodes.
 func addArchiverAntiAffinity(pod *corev1.PodSpec, c *v1alpha2.EtcdCluster) {
 	avoid := func(component string, weight int32) corev1.WeightedPodAffinityTerm {
-		pods := map[string]string{labelComponent: component, v1alpha2.LabelClusterUID: string(c.UID)}
+		pods := map[string]string{identity.LabelComponent: component, v1alpha2.LabelClusterUID: string(c.UID)}
 		return corev1.WeightedPodAffinityTerm{Weight: weight, PodAffinityTerm: corev1.PodAffinityTerm{
 			TopologyKey: corev1.LabelHostname, LabelSelector: &metav1.LabelSelector{MatchLabels: pods},
 		}}
@@ -213,7 +162,7 @@ func addArchiverAntiAffinity(pod *corev1.PodSpec, c *v1alpha2.EtcdCluster) {
 	pod.Affinity = cmp.Or(pod.Affinity, &corev1.Affinity{})
 	// The scheduler also applies these weights to new members, whose own preferences have to count for more.
 	pod.Affinity.PodAntiAffinity = &corev1.PodAntiAffinity{PreferredDuringSchedulingIgnoredDuringExecution: []corev1.WeightedPodAffinityTerm{
-		avoid(componentArchiver, largestWeight), avoid(componentMember, 1),
+		avoid(componentArchiver, largestWeight), avoid(identity.ComponentMember, 1),
 	}}
 }
 
@@ -233,21 +182,23 @@ func Pruner(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, settings 
 
 // FinalRevisionPodName returns the name of the Pod that reads the volume of a member during the current pause of c.
 func FinalRevisionPodName(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, member string) string {
-	return s.Name + "-end-" + digest(fmt.Sprintln(c.UID, SyncRequest(c), member), 10)
+	return s.Name + "-end-" + identity.Digest(fmt.Sprintln(c.UID, intent.SyncRequest(c), member), 10)
 }
 
 // FinalRevisionPod returns the Pod that reads the last revision from the volume of a paused member, read-only.
 func FinalRevisionPod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in AgentIntent) *corev1.Pod {
-	directory := path.Join(m.Spec.Subdirectory, cmp.Or(m.Spec.DataDirectory, path.Base(DataDir)))
-	t := task.Task{Location: RestoreMemberData(PVCNameOf(m), directory).Source, Exact: true, MemberData: true, EtcdVersion: m.Spec.Version}
+	directory := path.Join(m.Spec.Subdirectory, cmp.Or(m.Spec.DataDirectory, path.Base(storage.DataDir)))
+	t := task.Task{
+		Location: RestoreMemberData(identity.PVCNameOf(m), directory).Source, Exact: true, MemberData: true, EtcdVersion: m.Spec.Version,
+	}
 	in.Kind = task.Inspect
-	pod := volumePod(ForBackups(c), FinalRevisionPodName(s, c, m.Name), componentFinalRevision, t, in)
+	pod := volumePod(intent.ForBackups(c), FinalRevisionPodName(s, c, m.Name), componentFinalRevision, t, in)
 	setScheduleOwner(pod, s, c)
 	return pod
 }
 
 func archivePod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, component string, t task.Task, in AgentIntent) *corev1.Pod {
-	c = ForBackups(c)
+	c = intent.ForBackups(c)
 	resources := s.Spec.Resources
 	if len(resources.Limits) == 0 {
 		resources = agentResources(c.Spec.Resources, in.Kind)
@@ -272,5 +223,5 @@ func setScheduleOwner(pod *corev1.Pod, s *v1alpha2.EtcdSnapshotSchedule, c *v1al
 	pod.Labels[v1alpha2.LabelSchedule] = s.Name
 	pod.Labels[v1alpha2.LabelSnapshotOf] = SnapshotLabel(s.Spec.ClusterRef.Name)
 	maps.Copy(pod.Labels, ArchivePodLabels(c))
-	excludeFromBackups(&pod.ObjectMeta)
+	identity.ExcludeFromBackups(&pod.ObjectMeta)
 }

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // avoidTopology extends the node affinity of a Pod so that it avoids the nodes and zones that already have enough members. With
@@ -38,7 +39,7 @@ func requireNodeWithoutMember(pod *corev1.Pod) {
 	own := corev1.TopologySpreadConstraint{
 		TopologyKey:       corev1.LabelHostname,
 		WhenUnsatisfiable: corev1.DoNotSchedule,
-		LabelSelector:     &metav1.LabelSelector{MatchLabels: MemberPodLabels(types.UID(pod.Labels[v1alpha2.LabelClusterUID]))},
+		LabelSelector:     &metav1.LabelSelector{MatchLabels: identity.MemberPodLabels(types.UID(pod.Labels[v1alpha2.LabelClusterUID]))},
 		MaxSkew:           1,
 		MinDomains:        new(int32(math.MaxInt32)), // with fewer nodes than this, MaxSkew is the maximum for each node
 	}

@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -20,18 +21,18 @@ func TestOnlyTheFirstPodAvoidsPlaces(t *testing.T) {
 	}}
 	avoid := &v1alpha2.AvoidedPlaces{Nodes: []string{"n1", "n2"}, Zones: []string{"a"}}
 	m := resource.Member(c, resource.MemberIntent{Ordinal: 4, Avoid: avoid})
-	affinityOf := func(grant resource.Grant) *corev1.NodeAffinity {
+	affinityOf := func(grant memberpod.Grant) *corev1.NodeAffinity {
 		return resource.Pod(m, resource.PodIntent{Grant: grant}).Spec.Affinity.NodeAffinity
 	}
-	if preferred := affinityOf(resource.GrantEmpty).PreferredDuringSchedulingIgnoredDuringExecution; len(preferred) != 2 ||
+	if preferred := affinityOf(memberpod.GrantEmpty).PreferredDuringSchedulingIgnoredDuringExecution; len(preferred) != 2 ||
 		len(preferred[0].Preference.MatchFields) != 2 || !slices.Equal(preferred[1].Preference.MatchExpressions[0].Values, []string{"a"}) {
 		t.Errorf("the first Pod prefers %+v", preferred)
 	}
-	if later := affinityOf(resource.GrantNone); len(later.PreferredDuringSchedulingIgnoredDuringExecution) > 0 {
+	if later := affinityOf(memberpod.GrantNone); len(later.PreferredDuringSchedulingIgnoredDuringExecution) > 0 {
 		t.Errorf("a later Pod prefers %+v", later)
 	}
 	m.Spec.Avoid.Strict = true
-	for _, term := range affinityOf(resource.GrantEmpty).RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms {
+	for _, term := range affinityOf(memberpod.GrantEmpty).RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms {
 		if len(term.MatchFields) != 2 || len(term.MatchExpressions) != 2 {
 			t.Errorf("a required term of the first Pod does not exclude the nodes and the zone: %+v", term)
 		}
@@ -44,7 +45,7 @@ func TestOnlyTheFirstPodAvoidsPlaces(t *testing.T) {
 func TestCrowdedZonesStayAPreferenceBesideABan(t *testing.T) {
 	avoid := &v1alpha2.AvoidedPlaces{Nodes: []string{"n3"}, Strict: true, CrowdedZones: []string{"a", "b"}}
 	m := resource.Member(plainCluster(), resource.MemberIntent{Ordinal: 4, Avoid: avoid})
-	got := resource.Pod(m, resource.PodIntent{Grant: resource.GrantEmpty}).Spec.Affinity.NodeAffinity
+	got := resource.Pod(m, resource.PodIntent{Grant: memberpod.GrantEmpty}).Spec.Affinity.NodeAffinity
 	if term := got.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms[0]; len(term.MatchExpressions) > 0 {
 		t.Errorf("the Pod requires %+v", term)
 	}
@@ -57,7 +58,7 @@ func TestCrowdedZonesStayAPreferenceBesideABan(t *testing.T) {
 // Kubernetes refuses a Pod with two required spread constraints for one topology key.
 func TestOnlyTheFirstPodOfASpareNeedsANodeWithoutAMember(t *testing.T) {
 	m := resource.Member(fullCluster(), resource.MemberIntent{Ordinal: 4, Spare: true, Avoid: &v1alpha2.AvoidedPlaces{Strict: true}})
-	first := resource.Pod(m, resource.PodIntent{Grant: resource.GrantEmpty}).Spec
+	first := resource.Pod(m, resource.PodIntent{Grant: memberpod.GrantEmpty}).Spec
 	if spread := first.TopologySpreadConstraints; len(spread) != 1 || spread[0].MinDomains == nil || first.Affinity != nil {
 		t.Errorf("the first Pod has %v and %v", spread, first.Affinity)
 	}

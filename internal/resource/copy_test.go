@@ -7,6 +7,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // TestVolumesKeepPruningToolsAway checks the annotations that keep Argo CD, Flux and Helm from deleting a volume: on a new volume, and
@@ -51,26 +53,26 @@ func TestVolumesKeepPruningToolsAway(t *testing.T) {
 // of the original but a new UID.
 func TestCopiesAreRecognized(t *testing.T) {
 	pvc := &corev1.PersistentVolumeClaim{UID: "v1"}
-	if IsCopy(pvc) {
+	if identity.IsCopy(pvc) {
 		t.Error("a volume without the annotation of its UID counts as a copy")
 	}
-	RecordUID(pvc, pvc.UID)
+	identity.RecordUID(pvc, pvc.UID)
 	copied := pvc.DeepCopy()
 	copied.UID = "v2"
-	if IsCopy(pvc) || !IsCopy(copied) {
+	if identity.IsCopy(pvc) || !identity.IsCopy(copied) {
 		t.Error("the original counts as a copy, or the volume with another UID does not")
 	}
 	pod := &corev1.Pod{UID: "p2", Annotations: map[string]string{v1alpha2.AnnotationUID: "p1"}}
-	if !IsCopiedPod(pod) {
+	if !memberpod.IsCopiedPod(pod) {
 		t.Error("a Pod with another UID than in its annotation does not count as a copy")
 	}
 	running := pod.DeepCopy()
 	running.Status.ContainerStatuses = []corev1.ContainerStatus{
-		{Name: EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
+		{Name: memberpod.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
 	}
 	owned := pod.DeepCopy()
 	owned.OwnerReferences = []metav1.OwnerReference{{Kind: "EtcdMember", UID: "m1", Controller: new(true)}}
-	if IsCopiedPod(running) || IsCopiedPod(owned) {
+	if memberpod.IsCopiedPod(running) || memberpod.IsCopiedPod(owned) {
 		t.Error("a Pod that runs etcd or has an owner must never be deleted for its annotation")
 	}
 }

@@ -2,9 +2,7 @@ package resource
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,91 +11,38 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdflags"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
-
-// annotationCustomization identifies the custom image, flags and variables that a member's Pod was created with, if it has any.
-const annotationCustomization = "etcd-operator.cozystack.io/customization"
-
-// RecordedCustomization returns the custom image, flags and variables that all members of c have run well with. Users cannot write
-// the status, so it also proves that they were allowed.
-func RecordedCustomization(c *v1alpha2.EtcdCluster) v1alpha2.Customization {
-	if c.Status.Template == nil {
-		return inheritedCustomization(c)
-	}
-	return *c.Status.Template.Customization.DeepCopy()
-}
-
-// CustomizationObstacle returns why the members of c must not get the desired customization, or empty strings. If customization is not
-// allowed, members may still keep or drop what they have, so revoking the permission restarts none of them.
-func CustomizationObstacle(c *v1alpha2.EtcdCluster, desired v1alpha2.Customization, allowed bool) (reason, message string) {
-	added := addedFields(RecordedCustomization(c), desired)
-	if len(added) == 0 {
-		return "", ""
-	}
-	ignored := "the change to " + strings.Join(added, ", ") + " is not rolled out: "
-	why := firstRefusal(desired)
-	if !allowed {
-		why = cmp.Or(why, "the operator was installed without the chart value allowCustomization")
-		return v1alpha2.ReasonCustomizationNotAllowed, ignored + why
-	}
-	if why != "" {
-		return v1alpha2.ReasonCustomizationRefused, ignored + why
-	}
-	return "", ""
-}
-
-// addedFields names the fields in which desired adds or changes a value.
-func addedFields(current, desired v1alpha2.Customization) (fields []string) {
-	newFlags := withoutTranslated(desired.ExtraArgs)
-	maps.DeleteFunc(newFlags, func(name, value string) bool {
-		old, ok := current.ExtraArgs[name]
-		return ok && old == value
-	})
-	for name, isAdded := range map[string]bool{
-		"imageRepository": desired.ImageRepository != "" && desired.ImageRepository != current.ImageRepository,
-		"imageTagSuffix":  desired.ImageTagSuffix != "" && desired.ImageTagSuffix != current.ImageTagSuffix,
-		"extraArgs":       len(newFlags) > 0,
-		"env":             slices.ContainsFunc(desired.Env, func(v v1alpha2.EnvVar) bool { return !slices.Contains(current.Env, v) }),
-	} {
-		if isAdded {
-			fields = append(fields, name)
-		}
-	}
-	slices.Sort(fields)
-	return fields
-}
 
 // HasUntestedCustomization reports whether a member's Pod differs in its custom image, flags or variables from what all members of c
 // have run well with.
 func HasUntestedCustomization(c *v1alpha2.EtcdCluster, pod *corev1.Pod) bool {
-	if IsInheritedPod(pod) {
+	if memberpod.IsInheritedPod(pod) {
 		return false
 	}
 	proven := cmp.Or(c.Status.Template, &v1alpha2.MemberTemplate{})
-	return pod.Annotations[annotationCustomization] != customizationHash(proven.Version, proven.Customization)
+	return pod.Annotations[memberpod.AnnotationCustomization] != customizationHash(proven.Version, proven.Customization)
 }
 
 // customizationHash is empty without a customization. It covers the version, which selects the image and the meaning of flags.
 func customizationHash(version string, own v1alpha2.Customization) string {
-	if text := encodeJSON(own); text != "{}" {
-		return digest(version+text, 16)
+	if text := identity.EncodeJSON(own); text != "{}" {
+		return identity.Digest(version+text, 16)
 	}
 	return ""
 }
 
 func annotateCustomization(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
 	if hash := customizationHash(m.Spec.Version, m.Spec.Customization); hash != "" {
-		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationCustomization, hash)
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, memberpod.AnnotationCustomization, hash)
 	}
 }
 
-// isVersion reports whether a string has the form of spec.version. Any other untrusted string could select an arbitrary image tag or
-// digest.
-var isVersion = regexp.MustCompile(`^[0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9}$`).MatchString
-
 // withExtraArgs adds the users' flags to the operator's flags. Feature gates are merged into one flag.
 func withExtraArgs(flags []string, extra map[string]string) []string {
-	for _, name := range slices.Sorted(maps.Keys(withoutTranslated(extra))) {
+	for _, name := range slices.Sorted(maps.Keys(intent.WithoutTranslated(extra))) {
 		flag, value := "--"+name+"=", escapeVariables(extra[name])
 		if i := slices.IndexFunc(flags, func(f string) bool { return strings.HasPrefix(f, flag) }); i >= 0 && name == etcdflags.FeatureGates {
 			flags[i] += "," + value
@@ -117,44 +62,3 @@ func extraEnv(own []v1alpha2.EnvVar) (env []corev1.EnvVar) {
 
 // escapeVariables keeps the kubelet from replacing $(NAME) and $$ in text.
 func escapeVariables(text string) string { return strings.ReplaceAll(text, "$", "$$") }
-
-// firstRefusal describes the first forbidden flag or variable, or returns an empty string.
-func firstRefusal(own v1alpha2.Customization) string {
-	for _, name := range slices.Sorted(maps.Keys(own.ExtraArgs)) {
-		if why := etcdflags.FlagRefusal(name, own.ExtraArgs[name]); why != "" {
-			return fmt.Sprintf("%q in extraArgs %s", name, why)
-		}
-	}
-	for _, v := range own.Env {
-		if why := etcdflags.VariableRefusal(v.Name); why != "" {
-			return fmt.Sprintf("%q in env %s", v.Name, why)
-		}
-	}
-	return ""
-}
-
-// withoutTranslated drops the entries of extraArgs that members do not get as flags.
-func withoutTranslated(args map[string]string) map[string]string {
-	args = maps.Clone(args)
-	if maps.DeleteFunc(args, etcdflags.IsTranslated); len(args) == 0 {
-		return nil
-	}
-	return args
-}
-
-// withLogLevel returns the options of the spec, with the log level from extraArgs unless they have one.
-func withLogLevel(spec *v1alpha2.EtcdClusterSpec) *v1alpha2.EtcdOptions {
-	level := spec.ExtraArgs[etcdflags.LogLevel]
-	if !etcdflags.IsTranslated(etcdflags.LogLevel, level) {
-		return spec.Options
-	}
-	options := cmp.Or(spec.Options.DeepCopy(), &v1alpha2.EtcdOptions{})
-	options.LogLevel = cmp.Or(options.LogLevel, v1alpha2.LogLevel(level))
-	return options
-}
-
-// RevertCustomization gives c its RecordedCustomization. The log level stays, because it needs no permission.
-func RevertCustomization(c *v1alpha2.EtcdCluster) {
-	c.Spec.Options = withLogLevel(&c.Spec)
-	c.Spec.Customization = RecordedCustomization(c)
-}

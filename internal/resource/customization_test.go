@@ -10,6 +10,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdflags"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -34,7 +36,7 @@ func TestEveryContainerThatRunsEtcdGetsTheCustomization(t *testing.T) {
 			t.Errorf("%s runs %s with %q and %v", got.Name, got.Image, got.Args, got.Env)
 		}
 	}
-	if got := resource.VersionOf(pod); got != "3.6.16" {
+	if got := memberpod.VersionOf(pod); got != "3.6.16" {
 		t.Errorf("the Pod has the version %s", got)
 	}
 }
@@ -76,7 +78,7 @@ func TestWithoutPermissionMembersOnlyKeepOrLoseTheirCustomization(t *testing.T) 
 		{own{Env: []v1alpha2.EnvVar{{Name: "MEMBER_ID"}}}, refused, forbidden},
 	} {
 		for allowed, want := range map[bool]string{true: tc.with, false: tc.without} {
-			if got, _ := resource.CustomizationObstacle(c, tc.asked, allowed); got != want {
+			if got, _ := intent.CustomizationObstacle(c, tc.asked, allowed); got != want {
 				t.Errorf("%+v, allowed %t: got %q, want %q", tc.asked, allowed, got, want)
 			}
 		}

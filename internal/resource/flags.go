@@ -2,25 +2,11 @@ package resource
 
 import (
 	"fmt"
-	"strings"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/etcdversion"
-)
-
-// minorFlags hold, for each minor version of etcd, the flag that makes the leader compare the data of all members after a compaction.
-// Members get it regardless of their options.
-var minorFlags = map[string]string{
-	"3.5": "--experimental-compact-hash-check-enabled=true",
-	"3.6": "--feature-gates=CompactHashCheck=true",
-	"3.7": "--feature-gates=CompactHashCheck=true",
-}
-
-const (
-	dataDirFlag     = "--data-dir="
-	listenPeersFlag = "--listen-peer-urls="
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // etcdFlags returns the arguments of etcd. If form is true, etcd may bootstrap a new cluster; otherwise it only joins an
@@ -33,35 +19,25 @@ func etcdFlags(m *v1alpha2.EtcdMember, form bool) []string {
 	}
 	flags := []string{
 		"--name=" + m.Name,
-		dataDirFlag + dataDir(m),
-		listenForClientsFlag + listenClientURLs(tls),
-		fmt.Sprintf(listenPeersFlag+"%s://0.0.0.0:%d", schemeOf(m.Spec.PeerURL), PeerPort),
-		fmt.Sprintf("--listen-metrics-urls=http://0.0.0.0:%d", MetricsPort),
-		"--advertise-client-urls=" + ClientURLOf(m, tls != nil && tls.ClientServerSecretRef != nil),
-		peerURLFlag + m.Spec.PeerURL,
+		memberpod.DataDirFlag + dataDir(m),
+		memberpod.ListenForClientsFlag + listenClientURLs(tls),
+		fmt.Sprintf(memberpod.ListenPeersFlag+"%s://0.0.0.0:%d", identity.SchemeOf(m.Spec.PeerURL), identity.PeerPort),
+		fmt.Sprintf("--listen-metrics-urls=http://0.0.0.0:%d", identity.MetricsPort),
+		"--advertise-client-urls=" + identity.ClientURLOf(m, tls != nil && tls.ClientServerSecretRef != nil),
+		memberpod.PeerURLFlag + m.Spec.PeerURL,
 		initialClusterFlag(m),
 		"--initial-cluster-token=" + m.Spec.ClusterToken,
 		"--initial-cluster-state=" + state,
 	}
 	flags = append(flags, tokenFlags(m.Spec.SignedTokens)...)
 	flags = append(flags, tlsFlags(tls)...)
-	return append(flags, tunedFlags(m.Spec.Version, startOptions(m))...)
+	return append(flags, intent.TunedFlags(m.Spec.Version, startOptions(m))...)
 }
-
-const peerURLFlag = "--initial-advertise-peer-urls="
-
-// HasOldPeerURL reports whether a Pod was started with another peer URL than m has now.
-func HasOldPeerURL(pod *corev1.Pod, m *v1alpha2.EtcdMember) bool {
-	url := flagOf(pod, peerURLFlag)
-	return url != "" && url != m.Spec.PeerURL
-}
-
-const listenForClientsFlag = "--listen-client-urls="
 
 // listenClientURLs may return two URLs with the same port. etcd then recognizes TLS by the first bytes of a connection
 // (embed.serveCtx).
 func listenClientURLs(tls *v1alpha2.EtcdMemberTLS) string {
-	plain, secured := fmt.Sprintf("http://0.0.0.0:%d", ClientPort), fmt.Sprintf("https://0.0.0.0:%d", ClientPort)
+	plain, secured := fmt.Sprintf("http://0.0.0.0:%d", identity.ClientPort), fmt.Sprintf("https://0.0.0.0:%d", identity.ClientPort)
 	switch {
 	case tls == nil || tls.ClientServerSecretRef == nil:
 		return plain
@@ -71,36 +47,17 @@ func listenClientURLs(tls *v1alpha2.EtcdMemberTLS) string {
 	return secured
 }
 
-// tunedFlags returns the flags that follow from the version and from the users' options.
-func tunedFlags(version string, o *v1alpha2.EtcdOptions) []string {
-	flags := optionFlags(o, version)
-	if flag, known := minorFlags[minorOf(version)]; known && !isOlder35(version, 5) { // 3.5.0 to 3.5.4 would not start with it
-		flags = append(flags, flag)
-	}
-	return flags
-}
-
-// minorOf returns MAJOR.MINOR of a version.
-func minorOf(version string) string {
-	v, ok := etcdversion.ParseReported(version)
-	if !ok {
-		return ""
-	}
-	return v.MinorString()
-}
-
-// isOlder35 reports whether version is etcd 3.5.x with x below patch.
-func isOlder35(version string, patch int) bool {
-	v, ok := etcdversion.ParseReported(version)
-	return ok && v.Major == 3 && v.Minor == 5 && v.Patch < patch
-}
-
-func schemeOf(url string) string {
-	before, _, _ := strings.Cut(url, "://")
-	return before
-}
-
 // initialClusterFlag gives a joining member the list of members that etcd expects it to know.
 func initialClusterFlag(m *v1alpha2.EtcdMember) string {
 	return "--initial-cluster=" + m.Spec.InitialCluster
+}
+
+// startOptions returns the options that the next Pod of m starts with. A learner at its quota stops the writes of the whole cluster, so a
+// spare gets a sixteenth more than the voters: they reach theirs first.
+func startOptions(m *v1alpha2.EtcdMember) *v1alpha2.EtcdOptions {
+	options := intent.WithVolumeDefaults(intent.UsableSize(m), m.Spec.Options)
+	if quota := intent.Quota(options, intent.UsableSize(m)); intent.IsSpare(m) {
+		options.QuotaBackendBytes = new(intent.SpareQuota(quota))
+	}
+	return options
 }

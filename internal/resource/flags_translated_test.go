@@ -6,13 +6,14 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestTranslatedFlagsNeedNoPermissionAndReachNoMemberAsTheyAre(t *testing.T) {
 	g, c := NewWithT(t), &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Version: "3.7.5"}}
 	c.Spec.ExtraArgs = map[string]string{"log-level": "warn", "experimental-initial-corrupt-check": "true"}
-	_, obstacle := resource.CustomizationObstacle(c, c.Spec.Customization, false)
+	_, obstacle := intent.CustomizationObstacle(c, c.Spec.Customization, false)
 	g.Expect(obstacle).To(BeEmpty())
 	args := func() []string {
 		return resource.Pod(resource.Member(c, resource.MemberIntent{}), resource.PodIntent{}).Spec.Containers[0].Args

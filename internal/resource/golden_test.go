@@ -13,6 +13,9 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -69,7 +72,7 @@ func placedCluster() *v1alpha2.EtcdCluster {
 			}}},
 		}},
 		PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{
-			LabelSelector: &metav1.LabelSelector{MatchLabels: resource.MemberPodLabels(c.UID)}, TopologyKey: corev1.LabelHostname,
+			LabelSelector: &metav1.LabelSelector{MatchLabels: identity.MemberPodLabels(c.UID)}, TopologyKey: corev1.LabelHostname,
 		}}},
 	}
 	return c
@@ -77,10 +80,10 @@ func placedCluster() *v1alpha2.EtcdCluster {
 
 // member returns the first initial member of c.
 func member(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdMember {
-	name := resource.MemberName(c.Name, c.UID, 1)
+	name := identity.MemberName(c.Name, c.UID, 1)
 	m := resource.Member(c, resource.MemberIntent{
 		Ordinal: 1, InitialMember: true,
-		InitialCluster: resource.InitialCluster(resource.Peer{Name: name, URL: resource.DesiredPeerURL(c, name)}),
+		InitialCluster: identity.InitialCluster(identity.Peer{Name: name, URL: intent.DesiredPeerURL(c, name)}),
 	})
 	m.UID = "member-uid"
 	return m
@@ -100,10 +103,10 @@ func TestGolden(t *testing.T) {
 	// The first Pod of a member has a grant, the permission to start on an empty volume. Later Pods have none.
 	first := resource.PodIntent{
 		OperatorImage: "operator:dev", EtcdRepository: "registry.example/etcd",
-		VolumeUID: "volume-uid", Grant: resource.GrantEmpty, MayFormCluster: true,
+		VolumeUID: "volume-uid", Grant: memberpod.GrantEmpty, MayFormCluster: true,
 	}
 	later := first
-	later.Grant, later.MayFormCluster = resource.GrantNone, false
+	later.Grant, later.MayFormCluster = memberpod.GrantNone, false
 	restarted := later
 	restarted.Peers = map[string]string{"db-x7k2p.db.prod.svc": "10.0.0.7", "db-bz4wq.db.prod.svc": "10.0.0.5"}
 

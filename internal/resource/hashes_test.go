@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // Pods and statuses store these hashes. If one changed, an operator upgrade would repeat failed rollouts and startup checks.
@@ -19,8 +19,8 @@ func TestHashesOfReleasedSettingsStay(t *testing.T) {
 		ImageRepository: "registry.example/etcd", ImageTagSuffix: "-x", ExtraArgs: map[string]string{"a": "b"},
 		Env: []v1alpha2.EnvVar{{Name: "A", Value: "b"}},
 	}
-	template := resource.Template(c)
-	got := resource.TemplateHash(template) + " " + resource.CheckedExtras(template) + " " + resource.StartupCheckHash(c)
+	template := intent.Template(c)
+	got := intent.TemplateHash(template) + " " + intent.CheckedExtras(template) + " " + intent.StartupCheckHash(c)
 	if want := "5f6e5fe9564f 512b05258ad0 8ebe2310f389e681"; got != want {
 		t.Errorf("the hashes are %s, want %s", got, want)
 	}

@@ -16,6 +16,8 @@ import (
 	podresource "k8s.io/component-helpers/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -145,7 +147,7 @@ func TestAllHelperPodsInheritThePlacementAndSettingsOfMembers(t *testing.T) {
 func TestReadersRunWhereTheRecordedOrTheWantedSettingsLetThem(t *testing.T) {
 	c := recoveringCluster()
 	recorded := c.Spec.DeepCopy()
-	c.Status.Template = new(resource.Template(c))
+	c.Status.Template = new(intent.Template(c))
 	c.Spec.Tolerations = []corev1.Toleration{{Key: "other"}}
 	c.Spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "other"}}
 	c.Spec.SchedulerName = "mistyped"
@@ -162,9 +164,9 @@ func TestReadersRunWhereTheRecordedOrTheWantedSettingsLetThem(t *testing.T) {
 
 func TestArchiversDoWithoutSettingsThatWereRolledBack(t *testing.T) {
 	c := placedCluster()
-	c.Status.Template = new(resource.Template(c))
+	c.Status.Template = new(intent.Template(c))
 	c.Spec.PriorityClassName = "refused"
-	c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: resource.TemplateHash(resource.Template(c))}}
+	c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: intent.TemplateHash(intent.Template(c))}}
 	schedule := &v1alpha2.EtcdSnapshotSchedule{}
 	schedule.Spec.Destination = storedInS3().Spec.Destination
 	if got := resource.Archiver(schedule, c, resource.AgentIntent{}).Spec.PriorityClassName; got != c.Status.Template.PriorityClassName {
@@ -192,7 +194,7 @@ func TestASuccessorDeletesOnlyUsersThatTheSpecHasDropped(t *testing.T) {
 	c.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true, Users: []v1alpha2.AuthUser{{Name: "kept"}}}
 	c.Status.AuthHistory = &v1alpha2.AuthHistory{Users: []string{"dropped", "kept"}}
 	pod := successorPod(c, resource.PodIntent{})
-	fetch := slices.IndexFunc(pod.Spec.InitContainers, func(c corev1.Container) bool { return c.Name == resource.FetchContainer })
+	fetch := slices.IndexFunc(pod.Spec.InitContainers, func(c corev1.Container) bool { return c.Name == memberpod.FetchContainer })
 	if args := strings.Join(pod.Spec.InitContainers[fetch].Args, " "); !strings.Contains(args, `"removedUsers":["dropped"]`) {
 		t.Errorf("got %s", args)
 	}

@@ -1,71 +1,15 @@
 package resource
 
 import (
-	"cmp"
-	"maps"
-	"slices"
-
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // annotationListedImage has the reference that a Pod or Job got from the administrator's list. The containers cannot show that,
 // because admission policies may rewrite their images.
 const annotationListedImage = "etcd-operator.cozystack.io/listed-image"
-
-// ImagesFor returns the administrator's list, or nil for a cluster with a custom image.
-func ImagesFor(images etcdversion.Images, own v1alpha2.Customization) etcdversion.Images {
-	if own.ImageRepository != "" || own.ImageTagSuffix != "" {
-		return nil
-	}
-	return images
-}
-
-// DesiredImages returns the list for the startup checks of c. A version that was removed from the list keeps its recorded image, because
-// the default repository may be forbidden or unreachable. Without a list, nothing is kept. c may be nil.
-func DesiredImages(list etcdversion.Images, c *v1alpha2.EtcdCluster) etcdversion.Images {
-	if len(list) == 0 || c == nil {
-		return list
-	}
-	images := etcdversion.Images{}
-	if check := lastStartupCheck(c); check.Result == v1alpha2.RehearsalPassed {
-		addImage(images, check.Image)
-	}
-	addImage(images, c.Status.Image)
-	maps.Copy(images, list)
-	return images
-}
-
-// ClusterImages returns the list for all other Pods of c. status.image comes first, because it is known to work. c may be nil.
-func ClusterImages(list etcdversion.Images, c *v1alpha2.EtcdCluster) etcdversion.Images {
-	images := DesiredImages(list, c)
-	if len(list) > 0 && c != nil {
-		addImage(images, c.Status.Image)
-	}
-	return images
-}
-
-func addImage(images etcdversion.Images, reference string) {
-	if version := etcdversion.OfImage(reference); version != "" {
-		images[version] = reference
-	}
-}
-
-func lastStartupCheck(c *v1alpha2.EtcdCluster) v1alpha2.RehearsalStatus {
-	if r := c.Status.Rollout; r != nil && r.Rehearsal != nil {
-		return *r.Rehearsal
-	}
-	return v1alpha2.RehearsalStatus{}
-}
-
-// EtcdImage returns the image for a version of etcd: the cluster's custom one, the listed one, or the one in repository.
-func EtcdImage(repository string, images etcdversion.Images, version string, own v1alpha2.Customization) string {
-	tagged := cmp.Or(own.ImageRepository, repository) + ":v" + version + own.ImageTagSuffix
-	return cmp.Or(ImagesFor(images, own)[version], tagged)
-}
 
 // ListedImageOf returns the reference that a Pod or Job got from the list, or an empty string.
 func ListedImageOf(o metav1.Object) string { return o.GetAnnotations()[annotationListedImage] }
@@ -77,31 +21,19 @@ func annotateListedImage(o *metav1.ObjectMeta, reference string) {
 	}
 }
 
-// RecordedImages returns the part of the list that the status of c shows, for programs that lack the list.
-func RecordedImages(c *v1alpha2.EtcdCluster) etcdversion.Images {
-	images := etcdversion.Images{}
-	addImage(images, c.Status.Image)
-	addImage(images, lastStartupCheck(c).Image)
-	return images
-}
-
-// RunsEtcdImage reports whether a container of a member's Pod has etcd's image.
-func RunsEtcdImage(container string) bool {
-	return slices.Contains([]string{EtcdContainer, AuthContainer, SettingsContainer, DataContainer}, container)
-}
-
 // HasOtherListedImage reports whether two Pods of a member have different images only because the list has changed.
 func HasOtherListedImage(desired, pod *corev1.Pod) bool {
-	return ListedImageOf(desired) != ListedImageOf(pod) && VersionOf(desired) == VersionOf(pod) && !IsInheritedPod(pod) &&
-		desired.Annotations[annotationCustomization] == pod.Annotations[annotationCustomization]
+	return ListedImageOf(desired) != ListedImageOf(pod) && memberpod.VersionOf(desired) == memberpod.VersionOf(pod) &&
+		!memberpod.IsInheritedPod(pod) &&
+		desired.Annotations[memberpod.AnnotationCustomization] == pod.Annotations[memberpod.AnnotationCustomization]
 }
 
 // SetEtcdImage gives pod the etcd image of desired.
 func SetEtcdImage(desired, pod *corev1.Pod) {
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
 		for i := range containers {
-			if RunsEtcdImage(containers[i].Name) {
-				containers[i].Image = etcdContainerOf(desired).Image
+			if memberpod.RunsEtcdImage(containers[i].Name) {
+				containers[i].Image = memberpod.EtcdContainerOf(desired).Image
 			}
 		}
 	}

@@ -9,7 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 const inheritedName = "db-x7k2p"
@@ -47,13 +51,13 @@ func inheritedMember(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdMember {
 		Spec: v1alpha2.EtcdMemberSpec{
 			ClusterName: c.Name, ClusterToken: "prod-db-" + clusterUID, Version: c.Spec.Version, Storage: c.Spec.Storage, Replicas: new(int32(1)),
 			InitialCluster: "db-5r2pq=http://db-5r2pq.db.prod.svc:2380," + inheritedName + "=http://" + inheritedName + ".db.prod.svc:2380",
-			DataDirectory:  ".", Options: resource.OptionsOf(c),
+			DataDirectory:  ".", Options: intent.OptionsOf(c),
 		},
 		Status: v1alpha2.EtcdMemberStatus{
 			IsVoter: true, MemberID: "a1", Incarnation: &v1alpha2.MemberIncarnation{MemberID: "a1", VolumeUID: "volume-uid"},
 		},
 	}
-	m.Spec.PeerURL = resource.DesiredPeerURLOf(c, m)
+	m.Spec.PeerURL = intent.DesiredPeerURLOf(c, m)
 	m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(c, v1alpha2.GroupVersion.WithKind("EtcdCluster"))}
 	if c.Spec.TLS != nil {
 		m.Spec.TLS = &v1alpha2.EtcdMemberTLS{
@@ -109,14 +113,14 @@ func inheritedPod(m *v1alpha2.EtcdMember) *corev1.Pod {
 func TestInheritedMembersHaveTheSettingsOfTheirCluster(t *testing.T) {
 	for name, c := range inheritedClusters() {
 		m := inheritedMember(c)
-		if diff := cmp.Diff(resource.Changes{}, resource.Differences(c, m, true)); diff != "" {
+		if diff := cmp.Diff(intent.Changes{}, intent.Differences(c, m, true)); diff != "" {
 			t.Errorf("%s: the member would be changed:\n%s", name, diff)
 		}
 		pod := inheritedPod(m)
 		if resource.IsStale(m, pod) || resource.HasOldMemberList(m, pod) {
 			t.Errorf("%s: the Pod would be replaced", name)
 		}
-		resource.UpdateForRestart(c, m, m.Spec.PeerURL, false)
+		intent.UpdateForRestart(c, m, m.Spec.PeerURL, false)
 		if !resource.IsStale(m, pod) {
 			t.Errorf("%s: the Pod stays although a restart was requested", name)
 		}
@@ -132,14 +136,14 @@ func TestOptionsOfInheritedMembersApplyWhereTheSpecSetsNone(t *testing.T) {
 	want := &v1alpha2.EtcdOptions{
 		QuotaBackendBytes: new(int64(2147483648)), AutoCompactionRetention: "1h", SnapshotCount: new(int64(0)),
 	}
-	if diff := cmp.Diff(want, resource.OptionsOf(c)); diff != "" {
+	if diff := cmp.Diff(want, intent.OptionsOf(c)); diff != "" {
 		t.Error(diff)
 	}
 	if diff := cmp.Diff(before, c); diff != "" {
 		t.Errorf("the cluster has changed:\n%s", diff)
 	}
 	newMember := member(c)
-	if got := resource.QuotaOfPod(resource.Pod(newMember, resource.PodIntent{})); got != 2147483648 {
+	if got := memberpod.QuotaOfPod(resource.Pod(newMember, resource.PodIntent{})); got != 2147483648 {
 		t.Errorf("a new member has the quota %d", got)
 	}
 }
@@ -150,33 +154,33 @@ func TestSettingsAreReadFromInheritedPods(t *testing.T) {
 	pod := inheritedPod(m)
 	own := resource.Pod(m, resource.PodIntent{EtcdRepository: "registry.example/etcd"})
 	for name, p := range map[string]*corev1.Pod{"inherited": pod, "own": own} {
-		if got := resource.DataDirectoryOf(p, nil); got != "." {
+		if got := memberpod.DataDirectoryOf(p, nil); got != "." {
 			t.Errorf("%s: the data directory is %q", name, got)
 		}
-		if got := resource.VersionOf(p); got != "3.6.16" {
+		if got := memberpod.VersionOf(p); got != "3.6.16" {
 			t.Errorf("%s: the version is %q", name, got)
 		}
-		if resource.RequiresTLSFromPeers(p) || !resource.AcceptsPlainClients(p) {
+		if memberpod.RequiresTLSFromPeers(p) || !memberpod.AcceptsPlainClients(p) {
 			t.Errorf("%s: the Pod counts as one with TLS", name)
 		}
-		if got := resource.HostOfPod(p, "db"); got != resource.HostOf(m) {
+		if got := memberpod.HostOfPod(p, "db"); got != identity.HostOf(m) {
 			t.Errorf("%s: the DNS name is %s", name, got)
 		}
 	}
-	if !resource.IsInheritedPod(pod) || resource.IsInheritedPod(own) {
+	if !memberpod.IsInheritedPod(pod) || memberpod.IsInheritedPod(own) {
 		t.Error("inherited Pods are not recognized")
 	}
-	if got := resource.QuotaOfPod(pod); got != v1alpha2.DefaultQuotaBackendBytes {
+	if got := memberpod.QuotaOfPod(pod); got != v1alpha2.DefaultQuotaBackendBytes {
 		t.Errorf("without the flag, the quota is %d", got)
 	}
 	etcd := &pod.Spec.Containers[0]
 	etcd.Command = append(etcd.Command, "--quota-backend-bytes=5", "--quota-backend-bytes=1020054732")
-	if got := resource.QuotaOfPod(pod); got != 1020054732 {
+	if got := memberpod.QuotaOfPod(pod); got != 1020054732 {
 		t.Errorf("the quota is %d", got)
 	}
 	// HidesFailures means that only a new Pod would show why etcd exits. It is false for data in memory, which a new Pod would lose.
-	if !resource.StartsOn(pod, "volume-uid") || !resource.HidesFailures(pod) || resource.HidesFailures(own) ||
-		resource.HidesFailures(inheritedPod(inheritedMember(clusters["memory"]))) {
+	if !memberpod.StartsOn(pod, "volume-uid") || !memberpod.HidesFailures(pod) || memberpod.HidesFailures(own) ||
+		memberpod.HidesFailures(inheritedPod(inheritedMember(clusters["memory"]))) {
 		t.Error("StartsOn or HidesFailures is wrong about where a Pod keeps its data")
 	}
 }
@@ -187,31 +191,31 @@ func TestInheritedPodsShowWhichCAsTheyTrust(t *testing.T) {
 	c := inheritedClusters()["secured"]
 	m := inheritedMember(c)
 	pod := inheritedPod(m)
-	if !resource.RequiresTLSFromPeers(pod) || resource.AcceptsPlainClients(pod) {
+	if !memberpod.RequiresTLSFromPeers(pod) || memberpod.AcceptsPlainClients(pod) {
 		t.Error("the Pod counts as one without TLS")
 	}
 	for _, step := range []func(){
-		func() { resource.RecordTrust(m, pod) },
+		func() { memberpod.RecordTrust(m, pod) },
 		func() {
 			c.Status.TLS.Client.Bundle, c.Status.TLS.Peer.Bundle = "c2", "p2"
-			resource.UpdateForRestart(c, m, m.Spec.PeerURL, false)
-			resource.RecordTrust(m, pod)
+			intent.UpdateForRestart(c, m, m.Spec.PeerURL, false)
+			memberpod.RecordTrust(m, pod)
 		},
 	} {
 		step()
-		for plane, want := range map[resource.Plane]string{resource.ClientPlane: "c1", resource.PeerPlane: "p1"} {
-			if hash, secured := resource.PodTrust(pod, "db", plane); hash != want || !secured {
+		for plane, want := range map[identity.Plane]string{identity.ClientPlane: "c1", identity.PeerPlane: "p1"} {
+			if hash, secured := memberpod.PodTrust(pod, "db", plane); hash != want || !secured {
 				t.Errorf("%s: got %q, %t", plane, hash, secured)
 			}
 		}
 	}
 	m.Spec.Start, m.Spec.TLS.ClientMTLS, m.Spec.TLS.ClientTrustRef = 0, false, nil
 	pod = inheritedPod(m)
-	resource.RecordTrust(m, pod)
-	if hash, secured := resource.PodTrust(pod, "db", resource.ClientPlane); hash != "" || !secured {
+	memberpod.RecordTrust(m, pod)
+	if hash, secured := memberpod.PodTrust(pod, "db", identity.ClientPlane); hash != "" || !secured {
 		t.Errorf("without client certificates: got %q, %t", hash, secured)
 	}
-	if hash, secured := resource.PodTrust(inheritedPod(inheritedMember(plainCluster())), "db", resource.PeerPlane); hash != "" || secured {
+	if hash, secured := memberpod.PodTrust(inheritedPod(inheritedMember(plainCluster())), "db", identity.PeerPlane); hash != "" || secured {
 		t.Errorf("without TLS: got %q, %t", hash, secured)
 	}
 }
@@ -249,25 +253,25 @@ func inheritedPVC() *corev1.PersistentVolumeClaim {
 // Version 0.5 made the EtcdMember the only owner of its PVC. SharePVC adds the cluster, so that the PVC outlives the EtcdMember.
 func TestAnInheritedPVCBelongsToTheCluster(t *testing.T) {
 	c, pvc := withPolicy(v1alpha2.VolumeDelete), inheritedPVC()
-	if resource.IsPVCShared(c, pvc) || resource.IsOwnedPVC(pvc, c.UID) {
+	if storage.IsPVCShared(c, pvc) || storage.IsOwnedPVC(pvc, c.UID) {
 		t.Error("the claim belongs to the cluster before it is shared")
 	}
-	resource.SharePVC(c, pvc)
+	storage.SharePVC(c, pvc)
 	shared := pvc.DeepCopy()
-	resource.SharePVC(c, pvc)
-	resource.ApplyRetention(c, pvc)
+	storage.SharePVC(c, pvc)
+	storage.ApplyRetention(c, pvc)
 	if diff := cmp.Diff(shared.OwnerReferences, pvc.OwnerReferences); diff != "" {
 		t.Errorf("a second ShareClaim or ApplyRetention changes the owners:\n%s", diff)
 	}
-	if !resource.IsPVCShared(c, pvc) || !resource.IsOwnedPVC(pvc, c.UID) || resource.IsRetained(pvc) || resource.IsCopy(pvc) {
+	if !storage.IsPVCShared(c, pvc) || !storage.IsOwnedPVC(pvc, c.UID) || storage.IsRetained(pvc) || identity.IsCopy(pvc) {
 		t.Errorf("the claim does not count as one of the cluster: %v", pvc.OwnerReferences)
 	}
-	if !resource.ControlledBy(pvc, "member-uid") || len(pvc.OwnerReferences) != 2 || pvc.OwnerReferences[1].Controller != nil {
+	if !identity.ControlledBy(pvc, "member-uid") || len(pvc.OwnerReferences) != 2 || pvc.OwnerReferences[1].Controller != nil {
 		t.Errorf("the EtcdMember has to stay the only controller: %v", pvc.OwnerReferences)
 	}
 
 	pvc.OwnerReferences = pvc.OwnerReferences[1:] // the EtcdMember was deleted
-	if !resource.IsOwnedPVC(pvc, c.UID) || resource.IsRetained(pvc) {
+	if !storage.IsOwnedPVC(pvc, c.UID) || storage.IsRetained(pvc) {
 		t.Error("the claim does not belong to the cluster without its EtcdMember")
 	}
 }
@@ -278,11 +282,11 @@ func TestAnInheritedMemberIsCreatedAgainForItsVolume(t *testing.T) {
 	c, pvc := plainCluster(), inheritedPVC()
 	m := inheritedMember(c)
 	m.Spec.HeadlessService = "db-headless"
-	if resource.IsInheritedPVC(pvc) {
+	if storage.IsInheritedPVC(pvc) {
 		t.Error("the claim counts as inherited before MarkClaim has annotated it")
 	}
 	resource.MarkPVC(m, pvc)
-	if !resource.IsMarked(m, pvc) || !resource.IsInheritedPVC(pvc) {
+	if !resource.IsMarked(m, pvc) || !storage.IsInheritedPVC(pvc) {
 		t.Errorf("the claim does not show its member: %v", pvc.Annotations)
 	}
 	again := resource.Member(c, resource.MemberIntent{Ordinal: 2, Volume: pvc})
@@ -290,21 +294,21 @@ func TestAnInheritedMemberIsCreatedAgainForItsVolume(t *testing.T) {
 		t.Errorf("got %s with %+v", again.Name, again.Spec)
 	}
 	pvc.UID = "copy"
-	if resource.IsInheritedPVC(pvc) {
+	if storage.IsInheritedPVC(pvc) {
 		t.Error("a copy of the claim counts as the claim of the member")
 	}
 }
 
 func TestAnInheritedPVCCanOutliveTheCluster(t *testing.T) {
 	c, pvc := plainCluster(), inheritedPVC()
-	resource.SharePVC(c, pvc)
+	storage.SharePVC(c, pvc)
 	resource.MarkPVC(inheritedMember(c), pvc)
-	resource.ApplyRetention(c, pvc)
-	if len(pvc.OwnerReferences) > 0 || !resource.IsRetained(pvc) || !resource.IsOwnedPVC(pvc, c.UID) {
+	storage.ApplyRetention(c, pvc)
+	if len(pvc.OwnerReferences) > 0 || !storage.IsRetained(pvc) || !storage.IsOwnedPVC(pvc, c.UID) {
 		t.Errorf("the claim does not count as retained for the cluster; its owners are %v", pvc.OwnerReferences)
 	}
-	resource.ApplyRetention(withPolicy(v1alpha2.VolumeDelete), pvc)
-	if !resource.ControlledBy(pvc, c.UID) || resource.IsRetained(pvc) {
+	storage.ApplyRetention(withPolicy(v1alpha2.VolumeDelete), pvc)
+	if !identity.ControlledBy(pvc, c.UID) || storage.IsRetained(pvc) {
 		t.Errorf("the claim would not be deleted with the cluster: %v", pvc.OwnerReferences)
 	}
 }
@@ -315,14 +319,14 @@ func TestAnInheritedMemberCanHaveAnotherHeadlessService(t *testing.T) {
 	m.Spec.HeadlessService, m.Spec.DataDirectory, m.Spec.PeerURL = "db-headless", "default.etcd", ""
 	pod := resource.Pod(m, resource.PodIntent{})
 	const host = inheritedName + ".db-headless.prod.svc"
-	if got := resource.DesiredPeerURLOf(c, m); got != "http://"+host+":2380" {
+	if got := intent.DesiredPeerURLOf(c, m); got != "http://"+host+":2380" {
 		t.Errorf("the peer URL is %s", got)
 	}
-	if resource.HostOf(m) != host || resource.HostOfPod(pod, "db") != host || resource.ClientURLOf(m, true) != "https://"+host+":2379" ||
-		resource.MetricsURL(m) != "http://"+host+":2381" {
+	if identity.HostOf(m) != host || memberpod.HostOfPod(pod, "db") != host || identity.ClientURLOf(m, true) != "https://"+host+":2379" ||
+		identity.MetricsURL(m) != "http://"+host+":2381" {
 		t.Error("the DNS name does not have the headless Service")
 	}
-	if got := resource.DataDirectoryOf(pod, nil); got != "default.etcd" {
+	if got := memberpod.DataDirectoryOf(pod, nil); got != "default.etcd" {
 		t.Errorf("the data directory is %s", got)
 	}
 }
@@ -350,12 +354,12 @@ func TestTheDataDirectoryIsFoundFromThePodOrThePVC(t *testing.T) {
 		"a Pod that names no data directory":       {&corev1.Pod{}, inheritedPVC(), "."},
 		"without Pod and claim, as in version 0.5": {nil, nil, "."},
 	} {
-		if got := resource.DataDirectoryOf(tt.pod, tt.pvc); got != tt.want {
+		if got := memberpod.DataDirectoryOf(tt.pod, tt.pvc); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}
 	own.Spec.PeerURL = ""
-	if !resource.IsInherited(own) {
+	if !identity.IsInherited(own) {
 		t.Error("a member without a peer URL does not count as one that has to be taken over")
 	}
 }

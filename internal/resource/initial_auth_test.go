@@ -9,12 +9,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestOnlyAnInitContainerOfAFormingClusterGetsRootsPassword(t *testing.T) {
 	m := resource.Member(recoveringCluster(), resource.MemberIntent{Ordinal: 1, InitialMember: true, InitialAuth: v1alpha2.RootWithPassword})
-	for forming, want := range map[bool][]string{true: {resource.AuthContainer}, false: nil} {
+	for forming, want := range map[bool][]string{true: {memberpod.AuthContainer}, false: nil} {
 		pod := resource.Pod(m, resource.PodIntent{MayFormCluster: forming})
 		var got []string
 		for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {

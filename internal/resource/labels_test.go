@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -21,7 +22,7 @@ func TestAdditionalMetadataCannotSetTheRecordsOfTheOperator(t *testing.T) {
 			"note": "x", v1alpha2.AnnotationAllowDeletion: "true", v1alpha2.AnnotationMemberID: "1f", v1alpha2.AnnotationReplace: "true",
 		},
 	}
-	resource.UpdateLive(c, existing)
+	intent.UpdateLive(c, existing)
 	m := resource.Member(c, resource.MemberIntent{Ordinal: 2})
 	for name, o := range map[string]metav1.Object{
 		"existing member": existing, "new member": m, "Pod": resource.Pod(m, resource.PodIntent{}), "claim": resource.PVC(m),

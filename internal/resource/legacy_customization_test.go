@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -16,7 +17,7 @@ func TestAnInheritedPodMayHaveACustomImage(t *testing.T) {
 	pod := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{
 		{Name: "etcd", Image: "etcd:v3.6.16-fips", Command: []string{"etcd"}},
 	}}}
-	if got := resource.VersionOf(pod); got != "3.6.16" {
+	if got := memberpod.VersionOf(pod); got != "3.6.16" {
 		t.Errorf("its version is %q", got)
 	}
 	if resource.HasUntestedCustomization(c, pod) {

@@ -3,14 +3,14 @@ package resource
 import (
 	"cmp"
 	"strconv"
-	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/reasons"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // MemberIntent is what distinguishes an EtcdMember from the others. The rest comes from the EtcdCluster.
@@ -37,42 +37,42 @@ type MemberIntent struct {
 
 // Member returns the EtcdMember for a new member of c.
 func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
-	name, inherited := MemberName(c.Name, c.UID, in.Ordinal), map[string]string{}
-	if in.Volume != nil && (IsInheritedPVC(in.Volume) || in.Volume.Annotations[v1alpha2.AnnotationSubdirectory] != "") {
+	name, inherited := identity.MemberName(c.Name, c.UID, in.Ordinal), map[string]string{}
+	if in.Volume != nil && (storage.IsInheritedPVC(in.Volume) || in.Volume.Annotations[v1alpha2.AnnotationSubdirectory] != "") {
 		name = in.Volume.Labels[v1alpha2.LabelMember]
 		inherited = in.Volume.Annotations
 	}
-	own := memberLabels(c.Name, c.UID, name, strconv.FormatInt(in.Ordinal, 10))
+	own := identity.MemberLabels(c.Name, c.UID, name, strconv.FormatInt(in.Ordinal, 10))
 
 	m := &v1alpha2.EtcdMember{
-		ObjectMeta: untrackedMeta(c.Namespace, name, own, c.Spec.AdditionalMetadata),
+		ObjectMeta: identity.UntrackedMeta(c.Namespace, name, own, c.Spec.AdditionalMetadata),
 		Spec: v1alpha2.EtcdMemberSpec{
 			ClusterName:     c.Name,
 			Bootstrap:       in.InitialMember,
 			InitialAuth:     in.InitialAuth,
 			InitialCluster:  in.InitialCluster,
-			ClusterToken:    clusterTokenOf(c),
+			ClusterToken:    identity.ClusterTokenOf(c),
 			Replicas:        new(int32(1)),
 			Restore:         in.Restore,
 			Avoid:           in.Avoid,
-			VolumeGrowth:    growthOfNewMember(c),
+			VolumeGrowth:    intent.GrowthOfNewMember(c),
 			Spare:           in.Spare,
 			DataDirectory:   inherited[v1alpha2.AnnotationDataDirectory],
 			Subdirectory:    inherited[v1alpha2.AnnotationSubdirectory],
 			ClaimName:       inherited[v1alpha2.AnnotationClaimName],
-			HeadlessService: cmp.Or(asLabel(inherited[v1alpha2.AnnotationHeadlessService]), c.Spec.HeadlessService),
+			HeadlessService: cmp.Or(identity.AsLabel(inherited[v1alpha2.AnnotationHeadlessService]), c.Spec.HeadlessService),
 		},
 	}
-	m.Spec.PeerURL = DesiredPeerURLOf(c, m)
+	m.Spec.PeerURL = intent.DesiredPeerURLOf(c, m)
 	if in.Volume != nil {
-		m.Spec.PeerURL = formerPeerURL(c, m, in.Volume)
+		m.Spec.PeerURL = storage.FormerPeerURL(c, m, in.Volume)
 	}
 	m.Spec.SpreadWithNodeAffinity = c.Status.SpreadWithNodeAffinity
-	m.OwnerReferences = clusterOwner(c)
-	applyFields(c, m, allFields)
+	m.OwnerReferences = identity.ClusterOwner(c)
+	intent.ApplyFields(c, m, intent.AllFields)
 	if in.ReusableVolume != nil {
 		m.Spec.ClaimName = in.ReusableVolume.Name
-		m.Spec.Subdirectory = subdirectory(in.Ordinal)
+		m.Spec.Subdirectory = storage.Subdirectory(in.Ordinal)
 		if m.Spec.Storage.StorageClassName != nil { // if the spec asks for another class, the member is replaced later
 			m.Spec.Storage.StorageClassName = in.ReusableVolume.Spec.StorageClassName
 		}
@@ -80,34 +80,19 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	return m
 }
 
-// asLabel returns text if it is a valid DNS label, and otherwise an empty string. PVC metadata is untrusted, because users can edit it.
-func asLabel(text string) string {
-	if len(validation.IsDNS1123Label(text)) > 0 {
-		return ""
+// Convert gives m the fields and labels that this operator needs. They describe how m runs now, so that its next Pod differs from the
+// current one only in its launcher. directory is where its data is, relative to the root of its volume. If somebody has deleted m, it
+// leaves the cluster like any other member, as soon as the others can do without it.
+func Convert(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, ordinal int64, directory string) {
+	m.Spec.PeerURL = intent.PeerURLOf(m)
+	m.Spec.DataDirectory = directory
+	m.Spec.HeadlessService = m.Annotations[identity.InheritedServiceName]
+	m.Spec.Customization = intent.WithoutRefused(m.Spec.Customization)
+	running := c.DeepCopy()
+	running.Spec.Options = m.Spec.Options
+	intent.ApplyFields(running, m, func(f intent.MemberField) bool { return f.Name == "tls" || f.Name == "options" })
+	m.Labels = identity.MergeMaps(m.Labels, identity.MemberLabels(c.Name, c.UID, m.Name, strconv.FormatInt(ordinal, 10)))
+	if !m.DeletionTimestamp.IsZero() {
+		m.Spec.Removal = &v1alpha2.MemberRemoval{Reason: reasons.Deleted, KeepVolume: true}
 	}
-	return text
-}
-
-// IsRecreated reports whether m was recreated for an orphaned PVC, after its EtcdMember was deleted. Such a member has only
-// itself in its initial cluster, while a joining member has at least one other.
-func IsRecreated(m *v1alpha2.EtcdMember) bool {
-	return !m.Spec.Bootstrap && m.Spec.InitialCluster != "" && !strings.Contains(m.Spec.InitialCluster, ",")
-}
-
-// memberOwner returns the owner reference that deletes an object together with its member.
-func memberOwner(m *v1alpha2.EtcdMember) []metav1.OwnerReference {
-	return []metav1.OwnerReference{*metav1.NewControllerRef(m, v1alpha2.GroupVersion.WithKind("EtcdMember"))}
-}
-
-// clusterOwner returns the owner reference that deletes an object together with its cluster.
-func clusterOwner(c *v1alpha2.EtcdCluster) []metav1.OwnerReference {
-	return []metav1.OwnerReference{*metav1.NewControllerRef(c, v1alpha2.GroupVersion.WithKind("EtcdCluster"))}
-}
-
-// NodeLossGracePeriod returns how long to wait for a node that can access a member's data, before the member counts as lost.
-func NodeLossGracePeriod(c *v1alpha2.EtcdCluster) time.Duration {
-	if g := c.Spec.MemberReplacement.NodeLossGracePeriodSeconds; g != nil {
-		return time.Duration(*g) * time.Second
-	}
-	return 5 * time.Minute
 }

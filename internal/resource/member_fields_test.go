@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -71,7 +72,7 @@ func filled(t reflect.Type, word string) reflect.Value {
 // withField returns a copy of c in which one setting is filled.
 func withField(c *v1alpha2.EtcdCluster, name, word string) *v1alpha2.EtcdCluster {
 	c = c.DeepCopy()
-	if name == resource.RestartedAtField {
+	if name == intent.RestartedAtField {
 		c.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: word}
 	}
 	fill(fieldAt(&c.Spec, name), word)
@@ -79,18 +80,18 @@ func withField(c *v1alpha2.EtcdCluster, name, word string) *v1alpha2.EtcdCluster
 }
 
 // forEachRolledOutField passes two clusters that differ in one setting. It skips TLS, which follows the stages in the status.
-func forEachRolledOutField(t *testing.T, check func(t *testing.T, f resource.MemberField, before, after *v1alpha2.EtcdCluster)) {
+func forEachRolledOutField(t *testing.T, check func(t *testing.T, f intent.MemberField, before, after *v1alpha2.EtcdCluster)) {
 	t.Helper()
-	for _, f := range resource.MemberFields {
-		if f.Name != "tls" && f.Class != resource.Live {
+	for _, f := range intent.MemberFields {
+		if f.Name != "tls" && f.Class != intent.Live {
 			t.Run(f.Name, func(t *testing.T) { check(t, f, plainCluster(), withField(plainCluster(), f.Name, "changed")) })
 		}
 	}
 }
 
 func TestEveryRowHasAllColumns(t *testing.T) {
-	for _, f := range resource.MemberFields {
-		for _, column := range reflect.VisibleFields(reflect.TypeFor[resource.MemberField]()) {
+	for _, f := range intent.MemberFields {
+		for _, column := range reflect.VisibleFields(reflect.TypeFor[intent.MemberField]()) {
 			if reflect.ValueOf(f).FieldByIndex(column.Index).IsZero() {
 				t.Errorf("the row %s of MemberFields lacks the column %s", f.Name, column.Name)
 			}
@@ -99,7 +100,7 @@ func TestEveryRowHasAllColumns(t *testing.T) {
 }
 
 func TestEverySettingReachesTheMemberItsTemplateAndItsPod(t *testing.T) {
-	forEachRolledOutField(t, func(t *testing.T, f resource.MemberField, before, after *v1alpha2.EtcdCluster) {
+	forEachRolledOutField(t, func(t *testing.T, f intent.MemberField, before, after *v1alpha2.EtcdCluster) {
 		objects := func(m *v1alpha2.EtcdMember) []any {
 			pod := resource.Pod(m, resource.PodIntent{})
 			delete(pod.Annotations, v1alpha2.AnnotationTemplate)
@@ -112,7 +113,7 @@ func TestEverySettingReachesTheMemberItsTemplateAndItsPod(t *testing.T) {
 		if reflect.DeepEqual(member(before).Spec, member(after).Spec) {
 			t.Fatalf("members do not get %s: add the field to EtcdMemberSpec", f.Name)
 		}
-		if reflect.DeepEqual(resource.Template(before), resource.Template(after)) {
+		if reflect.DeepEqual(intent.Template(before), intent.Template(after)) {
 			t.Errorf("%s cannot be rolled back: add the field to MemberTemplate", f.Name)
 		}
 		if reflect.DeepEqual(objects(member(before)), objects(member(after))) {
@@ -124,7 +125,7 @@ func TestEverySettingReachesTheMemberItsTemplateAndItsPod(t *testing.T) {
 func TestRollbackRestoresEveryFieldOfTheTemplate(t *testing.T) {
 	c := plainCluster()
 	fill(reflect.ValueOf(&c.Status.Template).Elem(), "recorded")
-	want, got := reflect.ValueOf(*c.Status.Template), reflect.ValueOf(resource.Template(resource.Target(c, false)))
+	want, got := reflect.ValueOf(*c.Status.Template), reflect.ValueOf(intent.Template(intent.Target(c, false)))
 	for _, f := range reflect.VisibleFields(want.Type()) {
 		if !equality.Semantic.DeepEqual(want.FieldByIndex(f.Index).Interface(), got.FieldByIndex(f.Index).Interface()) {
 			t.Errorf("a rollback loses MemberTemplate.%s: it needs a row in MemberFields, and a field in both specs", f.Name)
@@ -133,33 +134,33 @@ func TestRollbackRestoresEveryFieldOfTheTemplate(t *testing.T) {
 }
 
 func TestStartupCheckFollowsTheTable(t *testing.T) {
-	forEachRolledOutField(t, func(t *testing.T, f resource.MemberField, before, after *v1alpha2.EtcdCluster) {
+	forEachRolledOutField(t, func(t *testing.T, f intent.MemberField, before, after *v1alpha2.EtcdCluster) {
 		in := resource.StartupCheckIntent{}
-		isChecked := f.Check != resource.NotChecked
+		isChecked := f.Check != intent.NotChecked
 		changesPod := !reflect.DeepEqual(resource.StartupCheck(before, in).Spec, resource.StartupCheck(after, in).Spec)
-		if changesPod != isChecked && f.Name != resource.RestartedAtField {
+		if changesPod != isChecked && f.Name != intent.RestartedAtField {
 			t.Errorf("%s changes the startup check Pod: %t, which contradicts the column Check", f.Name, changesPod)
 		}
-		if got := resource.StartupCheckHash(before) != resource.StartupCheckHash(after); got != isChecked {
+		if got := intent.StartupCheckHash(before) != intent.StartupCheckHash(after); got != isChecked {
 			t.Errorf("%s changes StartupCheckHash: %t", f.Name, got)
 		}
-		if got := resource.NeedsStartupCheck(before, after); got != (f.Check == resource.TriggersCheck) {
+		if got := intent.NeedsStartupCheck(before, after); got != (f.Check == intent.TriggersCheck) {
 			t.Errorf("%s triggers a startup check: %t", f.Name, got)
 		}
-		if resource.StartupCheckHash(resource.KeepCheckedSettings(after, before)) != resource.StartupCheckHash(before) {
+		if intent.StartupCheckHash(intent.KeepCheckedSettings(after, before)) != intent.StartupCheckHash(before) {
 			t.Errorf("members get %s although its startup check failed", f.Name)
 		}
 	})
 }
 
 func TestPlacementAndRisksFollowTheTable(t *testing.T) {
-	forEachRolledOutField(t, func(t *testing.T, f resource.MemberField, before, after *v1alpha2.EtcdCluster) {
-		got := resource.ChangesPlacement(resource.Template(before), resource.Template(after))
-		if got != (f.Placement == resource.AffectsPlacement) {
+	forEachRolledOutField(t, func(t *testing.T, f intent.MemberField, before, after *v1alpha2.EtcdCluster) {
+		got := intent.ChangesPlacement(intent.Template(before), intent.Template(after))
+		if got != (f.Placement == intent.AffectsPlacement) {
 			t.Errorf("%s changes the placement: %t", f.Name, got)
 		}
-		for _, risk := range []resource.Risk{resource.RunsCode, resource.PlacesData, resource.GrantsIdentity} {
-			if names := resource.FieldsWithRisk(&after.Spec, risk); slices.Equal(names, []string{f.Name}) != (f.Risk == risk) {
+		for _, risk := range []intent.Risk{intent.RunsCode, intent.PlacesData, intent.GrantsIdentity} {
+			if names := intent.FieldsWithRisk(&after.Spec, risk); slices.Equal(names, []string{f.Name}) != (f.Risk == risk) {
 				t.Errorf("with %s, the fields with the risk %d are %v", f.Name, risk, names)
 			}
 		}
@@ -168,8 +169,8 @@ func TestPlacementAndRisksFollowTheTable(t *testing.T) {
 
 func TestEveryHelperPodGetsTheSettingsForAllPods(t *testing.T) {
 	before := helperPods(t)
-	for _, f := range resource.MemberFields {
-		if f.Pods != resource.AllPods {
+	for _, f := range intent.MemberFields {
+		if f.Pods != intent.AllPods {
 			continue
 		}
 		for name, pod := range helperPodsOf(t, withField(recoveringCluster(), f.Name, "changed")) {
@@ -183,12 +184,12 @@ func TestEveryHelperPodGetsTheSettingsForAllPods(t *testing.T) {
 
 // A recovery must be able to read the volumes even if the spec has a setting with which no Pod starts.
 func TestAnUntriedSettingCannotBlockAnInspectionPod(t *testing.T) {
-	for _, f := range resource.MemberFields {
-		if f.Pods != resource.AllPods || f.Name == "affinity" { // only a preference in a Pod that mounts a PVC
+	for _, f := range intent.MemberFields {
+		if f.Pods != intent.AllPods || f.Name == "affinity" { // only a preference in a Pod that mounts a PVC
 			continue
 		}
 		c := withField(recoveringCluster(), f.Name, "untried")
-		c.Status.Template = new(resource.Template(withField(c, f.Name, "recorded")))
+		c.Status.Template = new(intent.Template(withField(c, f.Name, "recorded")))
 		pod := resource.WithRecordedResources(c, resource.InspectionPod(c, "db-read", memberData, resource.AgentIntent{}))
 		if mentions(t, &pod.Spec, f.Name, "untried") && !mentions(t, &pod.Spec, f.Name, "recorded") {
 			t.Errorf("a wrong %s would block a recovery: handle it in withRecordedAccess or WithRecordedResources", f.Name)

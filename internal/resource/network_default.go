@@ -5,72 +5,19 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
-
-// A new cluster whose clients need neither a certificate nor a password gets a default NetworkPolicy. It limits etcd's client and peer
-// ports to the cluster's namespace and the operator. The controller network writes it.
-
-// AllowsAnonymousClients reports whether the spec lets clients connect with neither a certificate nor a password.
-func AllowsAnonymousClients(c *v1alpha2.EtcdCluster) bool {
-	_, mutual := WantsTLS(c, ClientPlane)
-	return RootLoginOf(c) == "" && (!mutual || c.Spec.TLS.Client.AcceptPlaintext)
-}
-
-// NeedsIsolation reports whether only a NetworkPolicy protects the data of c: the default one, unless there is another.
-func NeedsIsolation(c *v1alpha2.EtcdCluster) bool {
-	return c.Status.DefaultNetworkPolicy && !c.Spec.ExposeWithoutAuthentication && AllowsAnonymousClients(c)
-}
-
-// AwaitedPolicy returns the condition NetworkPolicyReady while a cluster that needs isolation has no policy yet, otherwise nil.
-func AwaitedPolicy(c *v1alpha2.EtcdCluster) *metav1.Condition {
-	unwritten := []string{v1alpha2.ReasonPoliciesPending, v1alpha2.ReasonPolicyRefused, v1alpha2.ReasonNameTaken}
-	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady)
-	if ready == nil || !NeedsIsolation(c) || !slices.Contains(unwritten, ready.Reason) {
-		return nil
-	}
-	return ready
-}
-
-// StartsIsolated reports whether a cluster that has not bootstrapped yet will get the default policy.
-func StartsIsolated(c *v1alpha2.EtcdCluster) bool {
-	isNew := !HasBootstrapStarted(c) && c.Spec.Join == nil
-	return isNew && AllowsAnonymousClients(c) && !c.Spec.ExposeWithoutAuthentication && c.Spec.NetworkPolicy == nil
-}
-
-// IsolationNotice describes the default policy in the plan of a command.
-func IsolationNotice(c *v1alpha2.EtcdCluster) string {
-	return "clients need neither a certificate nor a password, so a NetworkPolicy admits only those in namespace " + c.Namespace +
-		", unless policies of your own decide that: to admit others, set tls.client or exposeWithoutAuthentication"
-}
-
-// IsPublished reports whether the client Service has an address outside Kubernetes.
-func IsPublished(c *v1alpha2.EtcdCluster) bool {
-	kind := ptr.Deref(c.Spec.ClientService, v1alpha2.ClientServiceSpec{}).Type
-	return kind == corev1.ServiceTypeLoadBalancer || kind == corev1.ServiceTypeNodePort
-}
-
-// ExposesWithoutAuthentication returns the value of spec.exposeWithoutAuthentication that gives a new cluster the access of c.
-func ExposesWithoutAuthentication(c *v1alpha2.EtcdCluster) bool {
-	isExempt := HasBootstrapStarted(c) && !c.Status.DefaultNetworkPolicy && c.Spec.NetworkPolicy == nil
-	return c.Spec.ExposeWithoutAuthentication || (AllowsAnonymousClients(c) && (IsPublished(c) || isExempt))
-}
-
-const defaultPolicySuffix = "default"
-
-// DefaultPolicyName returns the name of a cluster's default NetworkPolicy.
-func DefaultPolicyName(cluster string) string { return cluster + "-" + defaultPolicySuffix }
 
 // DefaultPolicy returns the policy for the members, and for the helper Pods, one of which becomes a member in a recovery. Egress and all
 // other ports stay open, for metrics and sidecars.
 func DefaultPolicy(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) *networkingv1.NetworkPolicy {
-	p := newPolicy(c, defaultPolicySuffix, map[string]string{v1alpha2.LabelClusterUID: string(c.UID)})
+	p := newPolicy(c, identity.DefaultPolicySuffix, map[string]string{v1alpha2.LabelClusterUID: string(c.UID)})
 	p.Spec.PodSelector.MatchExpressions = []metav1.LabelSelectorRequirement{
 		{Key: v1alpha2.LabelCluster, Operator: metav1.LabelSelectorOpIn, Values: []string{c.Name, ""}},
 		{Key: v1alpha2.LabelSnapshotOf, Operator: metav1.LabelSelectorOpDoesNotExist},
@@ -78,10 +25,10 @@ func DefaultPolicy(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) *netw
 	p.Spec.PolicyTypes = []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}
 	p.Spec.Egress = nil
 	p.allowFrom(nil, v1alpha2.NetworkPeer{}, operator, allShards(operator))
-	p.allowFrom(tcpPorts(ClientPort), applicationPeers(c)...)
+	p.allowFrom(tcpPorts(identity.ClientPort), applicationPeers(c)...)
 	// A network plugin without port ranges opens only the first port of each, so one begins with the metrics port.
-	others := tcpPorts(1, MetricsPort)
-	others[0].EndPort = new(int32(ClientPort - 1))
+	others := tcpPorts(1, identity.MetricsPort)
+	others[0].EndPort = new(int32(identity.ClientPort - 1))
 	others[1].EndPort = new(int32(65535))
 	others = append(others, networkingv1.NetworkPolicyPort{Protocol: new(corev1.ProtocolUDP)})
 	p.Spec.Ingress = append(p.Spec.Ingress, networkingv1.NetworkPolicyIngressRule{Ports: others})
@@ -105,8 +52,8 @@ func OnlyAddsClients(p *networkingv1.NetworkPolicy, c *v1alpha2.EtcdCluster) boo
 }
 
 func includesPeerPort(p networkingv1.NetworkPolicyPort) bool {
-	port := ptr.Deref(p.Port, intstr.FromInt32(PeerPort))
-	isInRange := port.IntVal <= PeerPort && PeerPort <= ptr.Deref(p.EndPort, port.IntVal)
+	port := ptr.Deref(p.Port, intstr.FromInt32(identity.PeerPort))
+	isInRange := port.IntVal <= identity.PeerPort && identity.PeerPort <= ptr.Deref(p.EndPort, port.IntVal)
 	return ptr.Deref(p.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP && (isInRange || port.StrVal == "peer")
 }
 

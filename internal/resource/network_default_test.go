@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -36,7 +37,7 @@ func TestArchiveRecordsThatAClusterAdmitsAllNamespaces(t *testing.T) {
 		c := plainCluster()
 		c.Status.ClusterID = "1"
 		tc.change(c)
-		if got := string(resource.ArchivedSpec(c)); strings.Contains(got, `"exposeWithoutAuthentication":true`) != tc.want {
+		if got := string(intent.ArchivedSpec(c)); strings.Contains(got, `"exposeWithoutAuthentication":true`) != tc.want {
 			t.Errorf("%s: %s", name, got)
 		}
 	}

@@ -2,7 +2,11 @@ package resource
 
 import (
 	"maps"
+	"net/netip"
+	"net/url"
 	"slices"
+	"strconv"
+	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -12,6 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -35,29 +41,29 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 		clients = []v1alpha2.NetworkPeer{{Namespace: c.Namespace}}
 	}
 
-	m := newPolicy(c, "members", labels.Merge(members.PodLabels, labels.Set{labelName: "etcd"}))
+	m := newPolicy(c, "members", labels.Merge(members.PodLabels, labels.Set{identity.LabelName: "etcd"}))
 	m.Spec.PodSelector.MatchExpressions = []metav1.LabelSelectorRequirement{ // snapshots of version 0.5 have the cluster's label, too
 		{Key: batchv1.JobNameLabel, Operator: metav1.LabelSelectorOpDoesNotExist},
 	}
-	m.allowFrom(tcpPorts(ClientPort, PeerPort), members)
-	m.allowFrom(tcpPorts(ClientPort, PeerPort, MetricsPort, task.ProgressPort), operator, shards)
-	m.allowFrom(tcpPorts(ClientPort), helpers, agents)
-	m.allowFrom(tcpPorts(ClientPort), clients...)
-	m.allowFrom(tcpPorts(ClientPort), applicationPeers(c)...)
-	m.allowFrom(tcpPorts(MetricsPort), spec.Metrics...)
-	m.allowTo(tcpPorts(ClientPort, PeerPort), members)
+	m.allowFrom(tcpPorts(identity.ClientPort, identity.PeerPort), members)
+	m.allowFrom(tcpPorts(identity.ClientPort, identity.PeerPort, identity.MetricsPort, task.ProgressPort), operator, shards)
+	m.allowFrom(tcpPorts(identity.ClientPort), helpers, agents)
+	m.allowFrom(tcpPorts(identity.ClientPort), clients...)
+	m.allowFrom(tcpPorts(identity.ClientPort), applicationPeers(c)...)
+	m.allowFrom(tcpPorts(identity.MetricsPort), spec.Metrics...)
+	m.allowTo(tcpPorts(identity.ClientPort, identity.PeerPort), members)
 	m.allowExternalMembers(c)
-	if StartsWithData(c) && c.Status.ClusterID == "" {
+	if intent.StartsWithData(c) && c.Status.ClusterID == "" {
 		m.allowStores(spec.Stores)
 	}
 
 	h := newPolicy(c, "helpers", helpers.PodLabels)
-	h.allowFrom(tcpPorts(PeerPort), helpers)
-	h.allowTo(tcpPorts(PeerPort), helpers)
+	h.allowFrom(tcpPorts(identity.PeerPort), helpers)
+	h.allowTo(tcpPorts(identity.PeerPort), helpers)
 	a := newPolicy(c, "snapshots", agents.PodLabels)
 	for _, p := range []policyBuilder{h, a} {
 		p.allowFrom(tcpPorts(task.ProgressPort), operator, shards)
-		p.allowTo(tcpPorts(ClientPort), members)
+		p.allowTo(tcpPorts(identity.ClientPort), members)
 		p.allowStores(spec.Stores)
 	}
 	return []*networkingv1.NetworkPolicy{m.NetworkPolicy, h.NetworkPolicy, a.NetworkPolicy}
@@ -66,11 +72,11 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 // allShards selects the Pods of all shards, because the cluster may move to one that cannot update the policies. This does not replace
 // operator: Pods from the Deployment of version 0.5 may lack the shards' label.
 func allShards(operator v1alpha2.NetworkPeer) v1alpha2.NetworkPeer {
-	return v1alpha2.NetworkPeer{Namespace: operator.Namespace, PodLabels: map[string]string{labelName: "etcd-operator"}}
+	return v1alpha2.NetworkPeer{Namespace: operator.Namespace, PodLabels: map[string]string{identity.LabelName: "etcd-operator"}}
 }
 
 func newMemberLabels(c *v1alpha2.EtcdCluster) labels.Set {
-	return labels.Merge(allowedMetadata(c.Spec.AdditionalMetadata).Labels, Labels(c.Name, c.UID, componentMember))
+	return labels.Merge(identity.AllowedMetadata(c.Spec.AdditionalMetadata).Labels, identity.Labels(c.Name, c.UID, identity.ComponentMember))
 }
 
 // IsolatesMembers reports whether a policy applies to one of these Pods of c, or to a member that c creates later.
@@ -85,8 +91,9 @@ type policyBuilder struct{ *networkingv1.NetworkPolicy }
 
 // newPolicy returns a policy that allows only DNS.
 func newPolicy(c *v1alpha2.EtcdCluster, suffix string, pods map[string]string) policyBuilder {
-	meta := objectMeta(c.Namespace, c.Name+"-"+suffix, Labels(c.Name, c.UID, componentCluster), c.Spec.AdditionalMetadata)
-	meta.OwnerReferences = clusterOwner(c)
+	meta := identity.ObjectMeta(c.Namespace, c.Name+"-"+suffix, identity.Labels(c.Name, c.UID, identity.ComponentCluster),
+		c.Spec.AdditionalMetadata)
+	meta.OwnerReferences = identity.ClusterOwner(c)
 	dns := slices.Concat(policyPorts(corev1.ProtocolUDP, dnsPorts), tcpPorts(dnsPorts...))
 	return policyBuilder{&networkingv1.NetworkPolicy{ObjectMeta: meta, Spec: networkingv1.NetworkPolicySpec{
 		PodSelector: metav1.LabelSelector{MatchLabels: pods},
@@ -141,4 +148,50 @@ func policyPeers(peers []v1alpha2.NetworkPeer) []networkingv1.NetworkPolicyPeer 
 		}
 	}
 	return all
+}
+
+// allowExternalMembers allows peer traffic to and from the external members. The status lists only those on the egress allowlist.
+func (p policyBuilder) allowExternalMembers(c *v1alpha2.EtcdCluster) {
+	if !intent.IsJoining(c) || c.Status.Join == nil {
+		return
+	}
+	for _, m := range c.Status.Join.Members {
+		for text := range strings.SplitSeq(m.PeerURL, ",") {
+			u, err := url.Parse(text)
+			if err != nil {
+				continue
+			}
+			if port, err := strconv.ParseUint(u.Port(), 10, 16); err == nil {
+				peers := peersAt(u.Hostname(), c.Namespace, m.Remote)
+				p.allowFrom(tcpPorts(identity.PeerPort), peers...)
+				p.allowTo(tcpPorts(int32(port)), peers...)
+			}
+		}
+	}
+}
+
+// peersAt translates a host into NetworkPolicy peers, which cannot be DNS names. It also allows the namespace of a local host, because some
+// CNI plugins do not match Pods by IP address.
+func peersAt(host, namespace string, remote bool) (peers []v1alpha2.NetworkPeer) {
+	parts := strings.Split(host, ".")
+	if i := slices.Index(parts, "svc"); i >= 2 {
+		return []v1alpha2.NetworkPeer{{Namespace: parts[i-1]}}
+	}
+	if address, err := netip.ParseAddr(host); err == nil {
+		peers = append(peers, v1alpha2.NetworkPeer{CIDR: netip.PrefixFrom(address, address.BitLen()).String()})
+	}
+	if !remote {
+		peers = append(peers, v1alpha2.NetworkPeer{Namespace: namespace})
+	}
+	return peers
+}
+
+// applicationPeers returns the namespaces of the applications.
+func applicationPeers(c *v1alpha2.EtcdCluster) (peers []v1alpha2.NetworkPeer) {
+	for _, a := range intent.Applications(c) {
+		if !slices.ContainsFunc(peers, func(p v1alpha2.NetworkPeer) bool { return p.Namespace == a.Namespace }) {
+			peers = append(peers, v1alpha2.NetworkPeer{Namespace: a.Namespace})
+		}
+	}
+	return peers
 }

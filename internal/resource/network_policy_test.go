@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest/firewall"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -44,7 +45,7 @@ func networkOf(t *testing.T, c *v1alpha2.EtcdCluster, spec v1alpha2.NetworkPolic
 	add("system", "shard", shard)
 	add("elsewhere", "namesake", shard)
 	add("prod", "shop", labels.Set{"app": "shop"})
-	add("prod", "neighbour", resource.Labels("other", "other", "member"))
+	add("prod", "neighbour", identity.Labels("other", "other", "member"))
 	add("prod", "member", resource.Pod(member(c), resource.PodIntent{}).Labels)
 	inherited := labels.Set{v1alpha2.LabelCluster: "db", "app.kubernetes.io/name": "etcd", "app.kubernetes.io/component": "db-0"}
 	add("prod", "inherited", inherited)

@@ -10,17 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-)
-
-// Each member has the addresses of the others in its /etc/hosts, because DNS may not resolve the name of a new Pod yet. The operator
-// writes the addresses into an annotation of the Pod, and the kubelet copies it to addressesFile. The launcher, which starts etcd,
-// copies that file to hostsFile, which is mounted as /etc/hosts.
-const (
-	hostsFile       = "hosts"
-	hostsPath       = stateDir + "/" + hostsFile
-	volumeAddresses = "peer-addresses"
-	addressesDir    = "/run/peer-addresses"
-	addressesFile   = "hosts"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // addressesVolume also carries the request for a restart: see restart.go.
@@ -29,22 +19,23 @@ func addressesVolume() corev1.Volume {
 		field := &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.annotations['" + annotation + "']"}
 		return corev1.DownwardAPIVolumeFile{Path: name, FieldRef: field}
 	}
-	return corev1.Volume{Name: volumeAddresses, DownwardAPI: &corev1.DownwardAPIVolumeSource{
+	return corev1.Volume{Name: memberpod.VolumeAddresses, DownwardAPI: &corev1.DownwardAPIVolumeSource{
 		Items: []corev1.DownwardAPIVolumeFile{
-			file(addressesFile, v1alpha2.AnnotationPeerAddresses), file(restartFile, v1alpha2.AnnotationRestartBefore),
+			file(memberpod.AddressesFile, v1alpha2.AnnotationPeerAddresses), file(memberpod.RestartFile, v1alpha2.AnnotationRestartBefore),
 		},
 	}}
 }
 
 func addressesMounts() []corev1.VolumeMount {
 	return []corev1.VolumeMount{
-		{Name: volumeAddresses, MountPath: addressesDir, ReadOnly: true}, {Name: volumeState, MountPath: "/etc/hosts", SubPath: hostsFile},
+		{Name: memberpod.VolumeAddresses, MountPath: memberpod.AddressesDir, ReadOnly: true},
+		{Name: memberpod.VolumeState, MountPath: "/etc/hosts", SubPath: memberpod.HostsFile},
 	}
 }
 
 // ReadsPeerAddresses reports whether the launcher in a member's Pod reads the addresses of the other members.
 func ReadsPeerAddresses(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == volumeAddresses })
+	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == memberpod.VolumeAddresses })
 }
 
 // annotatePeers writes the addresses of the other members into the annotation, as lines of /etc/hosts. peers maps DNS names to IP

@@ -14,6 +14,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -76,7 +78,7 @@ func memberVariants(platformIDs bool) (all []builtPod) {
 		"Pod of a standby":             restoring(v1alpha2.MemberRestore{Source: bucket, Until: &v1alpha2.ArchiveTarget{}, Standby: true}),
 	} {
 		first := builtPod{name: name, member: m,
-			Pod: resource.Pod(m, resource.PodIntent{PlatformUserIDs: platformIDs, Grant: resource.GrantEmpty, MayFormCluster: true})}
+			Pod: resource.Pod(m, resource.PodIntent{PlatformUserIDs: platformIDs, Grant: memberpod.GrantEmpty, MayFormCluster: true})}
 		if m.Spec.Restore != nil {
 			first.scratchBytes = databaseBytes
 		}
@@ -109,7 +111,7 @@ func helperVariants(t *testing.T, platformIDs bool) (all []builtPod) {
 	copies := map[string]int64{string(task.Save): 1, string(task.Verify): 2}
 	for name, pod := range pods {
 		built := builtPod{Pod: pod, name: name, scratchBytes: copies[pod.Labels[v1alpha2.LabelSnapshotTask]] * databaseBytes}
-		if resource.IsSuccessor(pod) {
+		if identity.IsSuccessor(pod) {
 			built.scratchBytes = databaseBytes
 		}
 		all = append(all, built)

@@ -14,6 +14,7 @@ import (
 	podsecurity "k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
 
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -92,7 +93,7 @@ func podSecurityViolation(pod builtPod) string {
 
 // seLinuxViolation compares a Pod with a member in its namespace. Pods with different levels take a shared volume from each other.
 func seLinuxViolation(pod builtPod) string {
-	if pod.platformIDs || len(resource.PVCsOf(pod.Pod)) == 0 {
+	if pod.platformIDs || len(memberpod.PVCsOf(pod.Pod)) == 0 {
 		return ""
 	}
 	m := member(plainCluster())

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,47 +12,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-)
-
-// Paths in a member's container. The launcher runs first in it, and starts etcd only if the volume belongs to the member. The marker
-// is the file that says whose data the volume holds. It normally lies beside the data directory; a member that was taken over from
-// another operator (an inherited member) may use DataRoot itself as its data directory.
-const (
-	MarkerPath = DataRoot + "/member.json"
-
-	// EtcdContainer is the name of the etcd container in a member's Pod.
-	EtcdContainer = "etcd"
-
-	installerContainer = "install-launcher"
-
-	etcdPath     = "/usr/local/bin/etcd"
-	launcherDir  = "/launcher"
-	launcherPath = launcherDir + "/etcd-launcher"
-	stateDir     = "/run/etcd-launcher"
-	toolsDir     = launcherDir + "/bin" // contains the launcher under the name etcdctl
-	defaultPath  = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-
-	volumeData     = "data"
-	volumeLauncher = "launcher"
-	volumeState    = "state"
-
-	nonRootID = 65532 // user and group of the containers
-)
-
-const DataRoot = "/var/lib/etcd"
-
-const DataDir = DataRoot + "/data"
-
-// Grant is the permission of a Pod to start etcd on a volume without a marker.
-type Grant string
-
-const (
-	// GrantNone means that the member's own data must exist.
-	GrantNone Grant = ""
-	// GrantEmpty means that the volume may be empty, once.
-	GrantEmpty Grant = "empty"
-	// grantAdopted means that the data must exist, but needs no marker, because an inherited member wrote it.
-	grantAdopted Grant = "adopted"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // PodIntent is what a member's Pod needs in addition to its EtcdMember.
@@ -71,7 +33,7 @@ type PodIntent struct {
 	// VolumeUID is the UID of the PVC. It is not used with medium Memory.
 	VolumeUID types.UID
 	// Grant allows the start on an empty volume. A Pod with a grant is created with the scheduling gate GateFirstStart.
-	Grant Grant
+	Grant memberpod.Grant
 	// Certificates are the serial numbers of the certificates that the member mounts.
 	Certificates string
 	// MayFormCluster is true while no cluster ID is recorded. Only then may an initial member bootstrap the cluster.
@@ -90,14 +52,14 @@ type PodIntent struct {
 
 // Pod returns the Pod of a member.
 func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
-	own := labelsOf(m)
+	own := identity.LabelsOf(m)
 	own[v1alpha2.LabelRole] = roleLabelValue(m)
 	own[v1alpha2.LabelTakesClients] = clientsLabelValue(m)
 	pod := &corev1.Pod{
-		ObjectMeta: objectMeta(m.Namespace, m.Name, own, m.Spec.AdditionalMetadata),
+		ObjectMeta: identity.ObjectMeta(m.Namespace, m.Name, own, m.Spec.AdditionalMetadata),
 		Spec: corev1.PodSpec{
 			Hostname:                      m.Name,
-			Subdomain:                     headlessServiceOf(m),
+			Subdomain:                     identity.HeadlessServiceOfMember(m),
 			RestartPolicy:                 corev1.RestartPolicyAlways,
 			TerminationGracePeriodSeconds: new(int64(60)),
 			AutomountServiceAccountToken:  new(false),
@@ -108,9 +70,9 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 			Volumes:                       volumes(m),
 		},
 	}
-	copyFields(&pod.Spec, &m.Spec, forMemberPods)
+	intent.CopyFields(&pod.Spec, &m.Spec, intent.ForMemberPods)
 	pod.Spec.Affinity = affinity(m)
-	if in.Grant != GrantNone {
+	if in.Grant != memberpod.GrantNone {
 		pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: v1alpha2.GateFirstStart}}
 		avoidTopology(m.Spec.Avoid, pod)
 	}
@@ -124,7 +86,7 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 	annotateStart(m, pod)
 	annotatePromotion(m, in, pod)
 	annotateCustomization(m, pod)
-	annotateListedImage(&pod.ObjectMeta, ImagesFor(in.EtcdImages, m.Spec.Customization)[m.Spec.Version])
+	annotateListedImage(&pod.ObjectMeta, intent.ImagesFor(in.EtcdImages, m.Spec.Customization)[m.Spec.Version])
 	annotateLocalVolumes(m, pod)
 	annotateDefaultContainer(pod)
 	annotateCertificates(pod, in.Certificates)
@@ -132,60 +94,9 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 	if incarnation := m.Status.Incarnation; incarnation != nil {
 		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationMemberID, incarnation.MemberID)
 	}
-	pod.OwnerReferences = memberOwner(m)
+	pod.OwnerReferences = identity.MemberOwner(m)
 	return pod
 }
-
-// HoldsGrant reports whether a Pod was created with a grant. It reads the arguments, because the launcher uses them and
-// they cannot be changed later.
-func HoldsGrant(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
-		return c.Name == EtcdContainer && slices.Contains(c.Args, grantArg(GrantEmpty))
-	})
-}
-
-// StartsOn reports whether a Pod was created for the volume with this UID. A Pod of version 0.5 of the operator records no UID. It
-// counts if it has a PVC at all, because Kubernetes does not let that PVC be replaced while the Pod uses it.
-func StartsOn(pod *corev1.Pod, volume types.UID) bool {
-	if IsInheritedPod(pod) && isOnVolume(pod) {
-		return true
-	}
-	return slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
-		return c.Name == EtcdContainer && slices.Contains(c.Args, volumeArg(string(volume)))
-	})
-}
-
-// IsOwnContainer reports whether a container of a member Pod or startup check Pod is the operator's, and not an injected sidecar.
-func IsOwnContainer(name string) bool {
-	return slices.Contains([]string{
-		EtcdContainer, installerContainer, FetchContainer, StartupCheckContainer, SettingsContainer, DataContainer, AuthContainer,
-	}, name)
-}
-
-// EtcdStatus returns the status of the etcd container in a member's Pod, or nil if there is none.
-func EtcdStatus(pod *corev1.Pod) *corev1.ContainerStatus {
-	if pod == nil {
-		return nil
-	}
-	for i := range pod.Status.ContainerStatuses {
-		if c := &pod.Status.ContainerStatuses[i]; c.Name == EtcdContainer {
-			return c
-		}
-	}
-	return nil
-}
-
-// IsGated reports whether GateFirstStart keeps a Pod from being scheduled.
-func IsGated(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(pod.Spec.SchedulingGates, isFirstStart)
-}
-
-// RemoveGate removes GateFirstStart from a Pod.
-func RemoveGate(pod *corev1.Pod) {
-	pod.Spec.SchedulingGates = slices.DeleteFunc(pod.Spec.SchedulingGates, isFirstStart)
-}
-
-func isFirstStart(g corev1.PodSchedulingGate) bool { return g.Name == v1alpha2.GateFirstStart }
 
 func roleLabelValue(m *v1alpha2.EtcdMember) string {
 	if m.Status.IsVoter {
@@ -199,40 +110,40 @@ func roleLabelValue(m *v1alpha2.EtcdMember) string {
 // the resources of an init container to those of etcd.
 func installContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
 	return corev1.Container{
-		Name:                     installerContainer,
+		Name:                     memberpod.InstallerContainer,
 		Image:                    in.OperatorImage,
 		ImagePullPolicy:          corev1.PullIfNotPresent,
-		Command:                  []string{"/etcd-launcher", "install", launcherPath, hostsPath},
-		Resources:                resources(m),
+		Command:                  []string{"/etcd-launcher", "install", memberpod.LauncherPath, memberpod.HostsPath},
+		Resources:                intent.Resources(m),
 		SecurityContext:          containerSecurity(),
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 		VolumeMounts: []corev1.VolumeMount{
-			{Name: volumeLauncher, MountPath: launcherDir}, {Name: volumeState, MountPath: stateDir},
+			{Name: memberpod.VolumeLauncher, MountPath: memberpod.LauncherDir}, {Name: memberpod.VolumeState, MountPath: memberpod.StateDir},
 		},
 	}
 }
 
 func etcdContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
 	c := corev1.Container{
-		Name:            EtcdContainer,
-		Image:           EtcdImage(in.EtcdRepository, in.EtcdImages, m.Spec.Version, m.Spec.Customization),
+		Name:            memberpod.EtcdContainer,
+		Image:           intent.EtcdImage(in.EtcdRepository, in.EtcdImages, m.Spec.Version, m.Spec.Customization),
 		ImagePullPolicy: corev1.PullIfNotPresent,
-		Command:         []string{launcherPath, "start"},
+		Command:         []string{memberpod.LauncherPath, "start"},
 		Args:            etcdArgs(m, in),
 		// Without stack traces, the text of a panic fits into the 2 KiB that the kubelet keeps.
-		Env: []corev1.EnvVar{{Name: "GOTRACEBACK", Value: "none"}, {Name: "PATH", Value: toolsDir + ":" + defaultPath}},
+		Env: []corev1.EnvVar{{Name: "GOTRACEBACK", Value: "none"}, {Name: "PATH", Value: memberpod.ToolsDir + ":" + memberpod.DefaultPath}},
 		Ports: []corev1.ContainerPort{
-			{Name: "client", ContainerPort: ClientPort, Protocol: corev1.ProtocolTCP},
-			{Name: "peer", ContainerPort: PeerPort, Protocol: corev1.ProtocolTCP},
-			{Name: "metrics", ContainerPort: MetricsPort, Protocol: corev1.ProtocolTCP},
+			{Name: "client", ContainerPort: identity.ClientPort, Protocol: corev1.ProtocolTCP},
+			{Name: "peer", ContainerPort: identity.PeerPort, Protocol: corev1.ProtocolTCP},
+			{Name: "metrics", ContainerPort: identity.MetricsPort, Protocol: corev1.ProtocolTCP},
 		},
-		Resources:                resources(m),
+		Resources:                intent.Resources(m),
 		SecurityContext:          containerSecurity(),
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 		VolumeMounts: []corev1.VolumeMount{
-			{Name: volumeData, MountPath: DataRoot},
-			{Name: volumeLauncher, MountPath: launcherDir, ReadOnly: true},
-			{Name: volumeState, MountPath: stateDir},
+			{Name: memberpod.VolumeData, MountPath: storage.DataRoot},
+			{Name: memberpod.VolumeLauncher, MountPath: memberpod.LauncherDir, ReadOnly: true},
+			{Name: memberpod.VolumeState, MountPath: memberpod.StateDir},
 		},
 		StartupProbe:   startupProbe(m),
 		LivenessProbe:  livenessProbe(m),
@@ -266,66 +177,46 @@ func podFieldEnv(name, field string) corev1.EnvVar {
 // launcherArgs returns the arguments that tell the launcher whose data the volume must hold.
 func launcherArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
 	volume, grant := string(in.VolumeUID), in.Grant
-	if inMemory(m) {
+	if intent.InMemory(m) {
 		volume = "$(POD_UID)"
 	}
-	if grant == GrantNone && m.Spec.DataDirectory != "" {
-		grant = grantAdopted
+	if grant == memberpod.GrantNone && m.Spec.DataDirectory != "" {
+		grant = memberpod.GrantAdopted
 	}
 	return []string{
 		"--token=" + m.Spec.ClusterToken,
 		"--member=" + m.Name,
-		volumeArg(volume),
-		grantArg(grant),
+		memberpod.VolumeArg(volume),
+		memberpod.GrantArg(grant),
 		"--role=$(MEMBER_ROLE)",
 		"--recorded=$(MEMBER_ID)",
 		"--pod=$(POD_UID)",
 		"--recorded-pod=$(RECORDED_POD_UID)",
-		dataDirFlag + dataDir(m),
-		"--marker=" + path.Join(DataRoot, m.Spec.Subdirectory, path.Base(MarkerPath)),
-		"--state-dir=" + stateDir,
-		"--hosts=" + hostsPath,
+		memberpod.DataDirFlag + dataDir(m),
+		"--marker=" + path.Join(storage.DataRoot, m.Spec.Subdirectory, path.Base(memberpod.MarkerPath)),
+		"--state-dir=" + memberpod.StateDir,
+		"--hosts=" + memberpod.HostsPath,
 	}
 }
 
 // etcdArgs returns the arguments of the launcher. The command that it then executes follows after "--".
 func etcdArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
-	args := append(launcherArgs(m, in), "--peers="+addressesDir+"/"+addressesFile, "--address=$(POD_IP)",
-		"--await-host="+HostOf(m), restartArg)
-	if in.Grant != GrantNone && !m.Spec.Bootstrap {
-		args = append(args, fmt.Sprintf("--watch-join=http://127.0.0.1:%d/metrics", MetricsPort))
+	args := append(launcherArgs(m, in), "--peers="+memberpod.AddressesDir+"/"+memberpod.AddressesFile, "--address=$(POD_IP)",
+		"--await-host="+identity.HostOf(m), memberpod.RestartArg)
+	if in.Grant != memberpod.GrantNone && !m.Spec.Bootstrap {
+		args = append(args, fmt.Sprintf("--watch-join=http://127.0.0.1:%d/metrics", identity.MetricsPort))
 	}
 	if startsFromSnapshot(m, in) {
 		args = append(args, restoreArgs(m)...)
 	}
-	args = append(args, "--", etcdPath)
+	args = append(args, "--", memberpod.EtcdPath)
 	return append(args, withExtraArgs(etcdFlags(m, in.MayFormCluster && m.Spec.Bootstrap), m.Spec.ExtraArgs)...)
-}
-
-// VersionOf returns the version of etcd in a member's Pod: the tag of its image. It is empty if the tag names no version.
-func VersionOf(pod *corev1.Pod) string {
-	for _, c := range pod.Spec.Containers {
-		if c.Name == EtcdContainer {
-			version := etcdversion.OfImage(c.Image)
-			if IsInheritedPod(pod) || pod.Annotations[annotationCustomization] != "" {
-				version, _, _ = strings.Cut(version, "-") // imageTagSuffix
-			}
-			return version
-		}
-	}
-	return ""
 }
 
 // dataDir returns etcd's data directory in the container of m.
 func dataDir(m *v1alpha2.EtcdMember) string {
 	if m.Spec.DataDirectory == "" {
-		return path.Join(DataRoot, m.Spec.Subdirectory, path.Base(DataDir))
+		return path.Join(storage.DataRoot, m.Spec.Subdirectory, path.Base(storage.DataDir))
 	}
-	return path.Join(DataRoot, m.Spec.DataDirectory)
-}
-
-func grantArg(g Grant) string     { return "--grant=" + string(g) }
-func volumeArg(uid string) string { return "--volume=" + uid }
-func inMemory(m *v1alpha2.EtcdMember) bool {
-	return m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
+	return path.Join(storage.DataRoot, m.Spec.DataDirectory)
 }

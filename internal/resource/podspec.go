@@ -5,18 +5,20 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // volumes returns the volumes of a member's Pod. The launcher keeps its state on the node's disk even if the data is in
 // memory. The state survives a restart of the node and the data does not, so the launcher notices the loss.
 func volumes(m *v1alpha2.EtcdMember) []corev1.Volume {
-	data := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: PVCNameOf(m)}}
-	if inMemory(m) {
+	data := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: identity.PVCNameOf(m)}}
+	if intent.InMemory(m) {
 		data = corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{
 			Medium:    corev1.StorageMediumMemory,
 			SizeLimit: &m.Spec.Storage.Size,
@@ -24,9 +26,9 @@ func volumes(m *v1alpha2.EtcdMember) []corev1.Volume {
 	}
 	certificates, _ := tlsVolumes(m.Spec.TLS)
 	return append([]corev1.Volume{
-		{Name: volumeData, VolumeSource: data},
-		{Name: volumeLauncher, EmptyDir: &corev1.EmptyDirVolumeSource{}},
-		{Name: volumeState, EmptyDir: &corev1.EmptyDirVolumeSource{}},
+		{Name: memberpod.VolumeData, VolumeSource: data},
+		{Name: memberpod.VolumeLauncher, EmptyDir: &corev1.EmptyDirVolumeSource{}},
+		{Name: memberpod.VolumeState, EmptyDir: &corev1.EmptyDirVolumeSource{}},
 		addressesVolume(),
 	}, certificates...)
 }
@@ -37,8 +39,8 @@ const annotationLocalVolumes = "cluster-autoscaler.kubernetes.io/safe-to-evict-l
 
 // annotateLocalVolumes lets the autoscaler evict a member's Pod, unless the data is in memory or users have set the annotation.
 func annotateLocalVolumes(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
-	_, isCustom := allowedMetadata(m.Spec.AdditionalMetadata).Annotations[annotationLocalVolumes]
-	if isCustom || inMemory(m) {
+	_, isCustom := identity.AllowedMetadata(m.Spec.AdditionalMetadata).Annotations[annotationLocalVolumes]
+	if isCustom || intent.InMemory(m) {
 		return
 	}
 	var names []string
@@ -56,19 +58,8 @@ const annotationDefaultContainer = "kubectl.kubernetes.io/default-container"
 
 func annotateDefaultContainer(pod *corev1.Pod) {
 	if _, set := pod.Annotations[annotationDefaultContainer]; !set {
-		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationDefaultContainer, EtcdContainer)
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationDefaultContainer, memberpod.EtcdContainer)
 	}
-}
-
-// resources returns the requests and limits that users set, or default requests if they set neither.
-func resources(m *v1alpha2.EtcdMember) corev1.ResourceRequirements {
-	if len(m.Spec.Resources.Requests) > 0 || len(m.Spec.Resources.Limits) > 0 {
-		return *m.Spec.Resources.DeepCopy()
-	}
-	return corev1.ResourceRequirements{Requests: corev1.ResourceList{
-		corev1.ResourceCPU:    resource.MustParse("100m"),
-		corev1.ResourceMemory: resource.MustParse("128Mi"),
-	}}
 }
 
 // spreadsByDefault reports whether the default anti-affinity applies, because users have not configured how members spread.
@@ -90,11 +81,11 @@ func affinity(m *v1alpha2.EtcdMember) *corev1.Affinity {
 	}
 	apart := func(weight int32, topologyKey string) corev1.WeightedPodAffinityTerm {
 		return corev1.WeightedPodAffinityTerm{Weight: weight, PodAffinityTerm: corev1.PodAffinityTerm{
-			LabelSelector: &metav1.LabelSelector{MatchLabels: MemberPodLabels(ClusterUID(m))},
+			LabelSelector: &metav1.LabelSelector{MatchLabels: identity.MemberPodLabels(identity.ClusterUID(m))},
 			TopologyKey:   topologyKey,
 		}}
 	}
-	return &corev1.Affinity{NodeAffinity: nodeAffinity(m.Spec.Affinity), PodAntiAffinity: &corev1.PodAntiAffinity{
+	return &corev1.Affinity{NodeAffinity: intent.NodeAffinity(m.Spec.Affinity), PodAntiAffinity: &corev1.PodAntiAffinity{
 		PreferredDuringSchedulingIgnoredDuringExecution: []corev1.WeightedPodAffinityTerm{
 			apart(100, corev1.LabelHostname),
 			apart(50, corev1.LabelTopologyZone),
@@ -111,9 +102,9 @@ func podSecurity(platformIDs bool) *corev1.PodSecurityContext {
 		SeccompProfile:      &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 	}
 	if !platformIDs {
-		security.RunAsUser = new(int64(nonRootID))
-		security.RunAsGroup = new(int64(nonRootID))
-		security.FSGroup = new(int64(nonRootID))
+		security.RunAsUser = new(int64(memberpod.NonRootID))
+		security.RunAsGroup = new(int64(memberpod.NonRootID))
+		security.FSGroup = new(int64(memberpod.NonRootID))
 	}
 	return security
 }
@@ -138,7 +129,7 @@ const (
 // livenessProbe uses kubeadm's numbers for etcd. /livez needs neither a quorum nor credentials, but it is blocked while etcd defragments,
 // or indexes a database that the leader has sent. So a large quota allows more failed probes, for at most half an hour.
 func livenessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
-	indexing := Quota(m.Spec.Options, m.Spec.Storage.Size) / indexedPerProbe
+	indexing := intent.Quota(m.Spec.Options, m.Spec.Storage.Size) / indexedPerProbe
 	return aliveProbe(m, 10, 15, int32(min(max(8, indexing), 120)))
 }
 
@@ -149,7 +140,7 @@ const firstPatchWithLivez = 11
 // aliveProbe returns a probe that checks only whether etcd is alive. period and timeout are in seconds.
 func aliveProbe(m *v1alpha2.EtcdMember, period, timeout, failures int32) *corev1.Probe {
 	p := probe("/livez", period, timeout, failures)
-	if isOlder35(m.Spec.Version, firstPatchWithLivez) {
+	if intent.IsOlder35(m.Spec.Version, firstPatchWithLivez) {
 		p.ProbeHandler = corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: p.HTTPGet.Port}}
 	}
 	return p
@@ -161,7 +152,7 @@ func NeedsLongerProbe(m *v1alpha2.EtcdMember, pod *corev1.Pod, inUse int64) bool
 	if m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory { // a restart would lose its data
 		return false
 	}
-	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == EtcdContainer })
+	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == memberpod.EtcdContainer })
 	if i < 0 {
 		return false
 	}
@@ -176,7 +167,7 @@ func NeedsLongerProbe(m *v1alpha2.EtcdMember, pod *corev1.Pod, inUse int64) bool
 // readinessProbe returns a probe that fails for learners (since etcd 3.5.19), for corrupt members and, through its timeout, without a
 // quorum. It does not fail if the database is full, unless etcd has only /health.
 func readinessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
-	if isOlder35(m.Spec.Version, firstPatchWithLivez) {
+	if intent.IsOlder35(m.Spec.Version, firstPatchWithLivez) {
 		return probe("/health", 1, 3, 3)
 	}
 	return probe("/readyz", 1, 3, 3)

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -38,9 +39,9 @@ func HideProxyCredentials(proxy []corev1.EnvVar) ([]corev1.EnvVar, *corev1.Secre
 	if len(data) == 0 {
 		return proxy, nil
 	}
-	labels := map[string]string{labelManagedBy: "etcd-operator", labelComponent: "proxy"}
+	labels := map[string]string{identity.LabelManagedBy: "etcd-operator", identity.LabelComponent: "proxy"}
 	secret := &corev1.Secret{Name: proxySecretName(data), Labels: labels, Data: data, Immutable: new(true)}
-	excludeFromBackups(&secret.ObjectMeta)
+	identity.ExcludeFromBackups(&secret.ObjectMeta)
 	hidden := slices.Clone(proxy)
 	for i, v := range hidden {
 		if data[v.Name] != nil {
@@ -53,7 +54,7 @@ func HideProxyCredentials(proxy []corev1.EnvVar) ([]corev1.EnvVar, *corev1.Secre
 // proxySecretName changes with the credentials, so that a new password replaces the archivers. The hash is slow, because Pods show it.
 func proxySecretName(data map[string][]byte) string {
 	const prefix, rounds = "etcd-operator-proxy-", 600_000
-	sum, _ := pbkdf2.Key(sha256.New, encodeJSON(data), []byte(prefix), rounds, sha256.Size) // fails only for an invalid length
+	sum, _ := pbkdf2.Key(sha256.New, identity.EncodeJSON(data), []byte(prefix), rounds, sha256.Size) // fails only for an invalid length
 	return prefix + hex.EncodeToString(sum[:4])
 }
 

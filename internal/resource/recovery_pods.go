@@ -9,6 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -26,23 +29,27 @@ const (
 )
 
 // IsInspectionPod reports whether InspectionPod or SenderPod built the Pod.
-func IsInspectionPod(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentInspection }
+func IsInspectionPod(pod *corev1.Pod) bool {
+	return pod.Labels[identity.LabelComponent] == componentInspection
+}
 
 // IsCleanupPod reports whether CleanupPod built the Pod.
-func IsCleanupPod(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentCleanup }
+func IsCleanupPod(pod *corev1.Pod) bool {
+	return pod.Labels[identity.LabelComponent] == componentCleanup
+}
 
 // IsRecoveryPod reports whether a Pod is an inspection Pod, a cleanup Pod or a successor.
 func IsRecoveryPod(pod *corev1.Pod) bool {
-	return IsInspectionPod(pod) || IsCleanupPod(pod) || IsSuccessor(pod)
+	return IsInspectionPod(pod) || IsCleanupPod(pod) || identity.IsSuccessor(pod)
 }
 
 // InspectionPodName returns the name of the Pod that inspects a data source. The name changes with each recovery, and when the volume's
 // member stops, so the data is inspected again. The previous Pod keeps the volume attached to its node meanwhile.
 func InspectionPodName(c *v1alpha2.EtcdCluster, source string, inUse bool) string {
-	if r := ActiveRecovery(c); r != nil {
+	if r := intent.ActiveRecovery(c); r != nil {
 		source = fmt.Sprintln(source, r.Request.Token, inUse)
 	}
-	if IsInitialRestore(c) { // the Pod also checks the version, which a user may correct
+	if intent.IsInitialRestore(c) { // the Pod also checks the version, which a user may correct
 		source += c.Spec.Version
 	}
 	return PreviewPodName(c, source)
@@ -50,7 +57,7 @@ func InspectionPodName(c *v1alpha2.EtcdCluster, source string, inUse bool) strin
 
 // PreviewPodName returns the name of the Pod that inspects a data source after a loss of quorum, before any request.
 func PreviewPodName(c *v1alpha2.EtcdCluster, source string) string {
-	return c.Name + "-read-" + digest(source, 8)
+	return c.Name + "-read-" + identity.Digest(source, 8)
 }
 
 // InspectionPod returns a Pod that examines a member's data directory, read-only. During a recovery, it then keeps running to send the data
@@ -60,7 +67,7 @@ func InspectionPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRe
 	t.SkipScan = in.SkipScan
 	in.Kind = task.Inspect
 	inspector := volumePod(c, name, componentInspection, t, in)
-	r := ActiveRecovery(c)
+	r := intent.ActiveRecovery(c)
 	if r == nil {
 		return inspector
 	}
@@ -74,13 +81,13 @@ func InspectionPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRe
 
 // SenderPodName returns the name of the Pod that sends a data source to the current speculative successor.
 func SenderPodName(c *v1alpha2.EtcdCluster, source string) string {
-	return c.Name + "-send-" + digest(fmt.Sprintln(source, SuccessorName(c)), 8)
+	return c.Name + "-send-" + identity.Digest(fmt.Sprintln(source, intent.SuccessorName(c)), 8)
 }
 
 // SenderPod returns a Pod that mounts a volume read-only, and sends its data to the successor.
 func SenderPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
 	t := readTask(c, from)
-	t.Sender = task.Sender{Name: name, Address: fmt.Sprintf(":%d", PeerPort)}
+	t.Sender = task.Sender{Name: name, Address: fmt.Sprintf(":%d", identity.PeerPort)}
 	in.Kind = task.Send
 	pod := volumePod(c, name, componentInspection, t, in)
 	pod.Spec.Containers[0].Name = SenderContainer
@@ -89,7 +96,9 @@ func SenderPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestor
 }
 
 func readTask(c *v1alpha2.EtcdCluster, from *v1alpha2.MemberRestore) task.Task {
-	return task.Task{Location: from.Source, Exact: true, MemberData: from.MemberData, EtcdVersion: WithoutFailedSettings(c).Spec.Version}
+	return task.Task{
+		Location: from.Source, Exact: true, MemberData: from.MemberData, EtcdVersion: intent.WithoutFailedSettings(c).Spec.Version,
+	}
 }
 
 // LastInspectionContainer returns the container of an inspection Pod that runs last.
@@ -102,7 +111,7 @@ func LastInspectionContainer(pod *corev1.Pod) string {
 
 // CleanupPodName returns the name of the Pod that deletes a data directory.
 func CleanupPodName(cluster, pvc, directory string) string {
-	return cluster + "-sweep-" + digest(pvc+"/"+directory, 8)
+	return cluster + "-sweep-" + identity.Digest(pvc+"/"+directory, 8)
 }
 
 // CleanupPod returns a Pod that deletes an unused data directory.
@@ -113,23 +122,23 @@ func CleanupPod(c *v1alpha2.EtcdCluster, pvc, directory string, in AgentIntent) 
 }
 
 func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in AgentIntent) *corev1.Pod {
-	c = WithoutFailedSettings(c)
+	c = intent.WithoutFailedSettings(c)
 	agent := agentContainer(in, t.Location, encodeTask(t))
-	agent.Resources = smallRequests(withoutUntriedRecommendation(c))
+	agent.Resources = smallRequests(intent.WithoutUntriedRecommendation(c))
 	agent.Ports = nil
 	helper := helperIntent{members: withRecordedAccess(c), platformUserIDs: in.PlatformUserIDs, mountsPVC: t.Location.PVC != nil}
 	pod := helperPod(clusterHelperMeta(c, name, component), helper, agent)
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, tolerateCordon)
 	addStoreAccess(&pod.Spec, t.Location, in.Kind != task.Cleanup)
 	setSELinuxLevel(&pod.Spec, c.Namespace, in.PlatformUserIDs)
-	excludeFromBackups(&pod.ObjectMeta) // a copy has no owner, and would hold the PVC forever
+	identity.ExcludeFromBackups(&pod.ObjectMeta) // a copy has no owner, and would hold the PVC forever
 	return pod
 }
 
 // withRecordedAccess returns the spec of c, plus the tolerations and pull Secrets of status.template. A user may have just broken or just
 // fixed the spec, so neither is trusted alone. If their schedulers differ, the default scheduler is used.
 func withRecordedAccess(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdClusterSpec {
-	spec, recorded := c.Spec.DeepCopy(), Target(c, false).Spec
+	spec, recorded := c.Spec.DeepCopy(), intent.Target(c, false).Spec
 	spec.Tolerations = appendMissing(spec.Tolerations, recorded.Tolerations)
 	spec.ImagePullSecrets = appendMissing(spec.ImagePullSecrets, recorded.ImagePullSecrets)
 	if spec.SchedulerName != recorded.SchedulerName {
@@ -149,7 +158,7 @@ func appendMissing[T any](all, more []T) []T {
 
 // WithRecordedResources returns a copy of an inspection or cleanup Pod with the priority, ServiceAccount and limits of status.template.
 func WithRecordedResources(c *v1alpha2.EtcdCluster, pod *corev1.Pod) *corev1.Pod {
-	pod, recorded := pod.DeepCopy(), Target(c, false).Spec
+	pod, recorded := pod.DeepCopy(), intent.Target(c, false).Spec
 	pod.Spec.PriorityClassName = recorded.PriorityClassName
 	pod.Spec.ServiceAccountName = recorded.ServiceAccountName
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
@@ -165,24 +174,14 @@ var tolerateCordon = corev1.Toleration{
 	Key: corev1.TaintNodeUnschedulable, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoSchedule,
 }
 
-// PVCsOf returns the names of the PVCs that a Pod mounts.
-func PVCsOf(pod *corev1.Pod) (names []string) {
-	for _, v := range pod.Spec.Volumes {
-		if v.PersistentVolumeClaim != nil {
-			names = append(names, v.PersistentVolumeClaim.ClaimName)
-		}
-	}
-	return names
-}
-
 func sharesPVC(a, b *corev1.Pod) bool {
-	return slices.ContainsFunc(PVCsOf(a), func(name string) bool { return slices.Contains(PVCsOf(b), name) })
+	return slices.ContainsFunc(memberpod.PVCsOf(a), func(name string) bool { return slices.Contains(memberpod.PVCsOf(b), name) })
 }
 
 // VolumeNode returns the node on which another active Pod uses a PVC of pod, or an empty string.
 func VolumeNode(pod *corev1.Pod, others []*corev1.Pod) string {
 	i := slices.IndexFunc(others, func(o *corev1.Pod) bool {
-		return o.Spec.NodeName != "" && o.DeletionTimestamp == nil && !HasEnded(o) && sharesPVC(pod, o)
+		return o.Spec.NodeName != "" && o.DeletionTimestamp == nil && !memberpod.HasEnded(o) && sharesPVC(pod, o)
 	})
 	if i < 0 {
 		return ""
@@ -207,14 +206,9 @@ func FollowVolume(pod *corev1.Pod, others []*corev1.Pod) {
 	}}
 }
 
-// HasEnded reports whether no container of a Pod will run again.
-func HasEnded(pod *corev1.Pod) bool {
-	return pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
-}
-
 // TransferSecret returns the empty Secret for the mutual TLS certificate between inspection Pods and the successor.
 func TransferSecret(c *v1alpha2.EtcdCluster) *corev1.Secret {
-	return &corev1.Secret{ObjectMeta: clusterHelperMeta(c, c.Name+"-transfer-"+digest(string(c.UID), 8), "transfer")}
+	return &corev1.Secret{ObjectMeta: clusterHelperMeta(c, c.Name+"-transfer-"+identity.Digest(string(c.UID), 8), "transfer")}
 }
 
 func mountTransferSecret(c *v1alpha2.EtcdCluster, pod *corev1.PodSpec) {

@@ -12,6 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -19,7 +21,7 @@ func TestMemberNamesOfAClusterNeverRepeat(t *testing.T) {
 	for _, uid := range []string{clusterUID, "", "another"} {
 		seen := map[string]int64{}
 		for ordinal := range int64(20000) {
-			name := resource.MemberName("db", types.UID(uid), ordinal)
+			name := identity.MemberName("db", types.UID(uid), ordinal)
 			if earlier, repeated := seen[name]; repeated {
 				t.Fatalf("ordinals %d and %d of %q are both %s", earlier, ordinal, uid, name)
 			}
@@ -33,14 +35,14 @@ func TestMemberNameIsDNSLabelAndDependsOnUID(t *testing.T) {
 	if len(longest) != 56 {
 		t.Fatalf("the longest cluster name has %d characters", len(longest))
 	}
-	name := resource.MemberName(longest, clusterUID, 7)
+	name := identity.MemberName(longest, clusterUID, 7)
 	if problems := validation.IsDNS1123Label(name); len(problems) > 0 {
 		t.Errorf("%s: %v", name, problems)
 	}
 	if !regexp.MustCompile(`-[a-z0-9]{5}$`).MatchString(name) {
 		t.Errorf("%s does not end with a dash and five letters or digits", name)
 	}
-	if again := resource.MemberName(longest, "another-uid", 7); again == name {
+	if again := identity.MemberName(longest, "another-uid", 7); again == name {
 		t.Errorf("a cluster with another UID also has the member %s", name)
 	}
 }
@@ -52,7 +54,7 @@ func TestSelectorsMatchTheMemberPodsOfOneCluster(t *testing.T) {
 	otherCluster.UID = "another-uid"
 	other := resource.Pod(member(otherCluster), resource.PodIntent{})
 
-	for name, text := range map[string]string{"cluster": resource.Selector(c), "member": resource.MemberSelector(member(c))} {
+	for name, text := range map[string]string{"cluster": identity.Selector(c), "member": identity.MemberSelector(member(c))} {
 		selector, err := labels.Parse(text)
 		if err != nil {
 			t.Fatal(err)
@@ -126,19 +128,19 @@ func TestDisruptionBudgetDriftIsDetected(t *testing.T) {
 // A grant permits a Pod to start etcd on an empty volume. Such a Pod is created with a scheduling gate.
 func TestOnlyPodWithGrantIsGated(t *testing.T) {
 	m := member(plainCluster())
-	granted := resource.Pod(m, resource.PodIntent{Grant: resource.GrantEmpty, VolumeUID: "v"})
-	if !resource.HoldsGrant(granted) || !resource.IsGated(granted) {
+	granted := resource.Pod(m, resource.PodIntent{Grant: memberpod.GrantEmpty, VolumeUID: "v"})
+	if !memberpod.HoldsGrant(granted) || !memberpod.IsGated(granted) {
 		t.Error("a Pod with a grant has no gate")
 	}
-	resource.RemoveGate(granted)
-	if !resource.HoldsGrant(granted) || resource.IsGated(granted) {
+	memberpod.RemoveGate(granted)
+	if !memberpod.HoldsGrant(granted) || memberpod.IsGated(granted) {
 		t.Error("after RemoveGate, the Pod still has its gate, or has lost its grant")
 	}
 	plain := resource.Pod(m, resource.PodIntent{VolumeUID: "v"})
-	if resource.HoldsGrant(plain) || resource.IsGated(plain) {
+	if memberpod.HoldsGrant(plain) || memberpod.IsGated(plain) {
 		t.Error("a Pod without a grant has a gate")
 	}
-	if !resource.StartsOn(plain, "v") || resource.StartsOn(plain, "w") {
+	if !memberpod.StartsOn(plain, "v") || memberpod.StartsOn(plain, "w") {
 		t.Error("StartsOn does not recognize the volume of a Pod")
 	}
 }
@@ -176,7 +178,7 @@ func TestVersionIsReadFromTheTagOfTheEtcdImage(t *testing.T) {
 		"registry.example/etcd:latest":               "",
 	} {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "proxy", Image: "p:v1"}, {Name: "etcd", Image: image}}}}
-		if got := resource.VersionOf(pod); got != want {
+		if got := memberpod.VersionOf(pod); got != want {
 			t.Errorf("%s: got the version %q, want %q", image, got, want)
 		}
 	}

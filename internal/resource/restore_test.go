@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -30,14 +31,14 @@ func volumeLocation() v1alpha2.SnapshotLocation {
 // Each case changes the first Pod of the initial member. GrantEmpty lets a Pod start on an empty volume; later Pods have GrantNone.
 // MayFormCluster is true until a cluster ID is recorded.
 func TestSnapshotIsRestoredOnlyBeforeClusterHasFormed(t *testing.T) {
-	form := resource.PodIntent{MayFormCluster: true, Grant: resource.GrantEmpty}
+	form := resource.PodIntent{MayFormCluster: true, Grant: memberpod.GrantEmpty}
 	for name, tc := range map[string]struct {
 		change func(*v1alpha2.EtcdMember, *resource.PodIntent)
 		want   bool // the Pod mounts the PVC with the snapshot, fetches the snapshot and restores it
 	}{
 		"before the cluster has formed": {func(*v1alpha2.EtcdMember, *resource.PodIntent) {}, true},
 		"also in a later Pod, which must not start with an empty database": {func(_ *v1alpha2.EtcdMember, in *resource.PodIntent) {
-			in.Grant = resource.GrantNone
+			in.Grant = memberpod.GrantNone
 		}, true},
 		"not after it has formed":  {func(_ *v1alpha2.EtcdMember, in *resource.PodIntent) { in.MayFormCluster = false }, false},
 		"not for a joining member": {func(m *v1alpha2.EtcdMember, _ *resource.PodIntent) { m.Spec.Bootstrap = false }, false},
@@ -47,9 +48,9 @@ func TestSnapshotIsRestoredOnlyBeforeClusterHasFormed(t *testing.T) {
 			m, in := restoredMember(plainCluster(), volumeLocation()), form
 			tc.change(m, &in)
 			pod := resource.Pod(m, in)
-			fetches := slices.ContainsFunc(pod.Spec.InitContainers, func(c corev1.Container) bool { return c.Name == resource.FetchContainer })
-			if resource.Restores(pod) != tc.want || fetches != tc.want || resource.MountsSnapshotPVC(pod) != tc.want {
-				t.Errorf("restores %v, fetches %v, holds the claim %v", resource.Restores(pod), fetches, resource.MountsSnapshotPVC(pod))
+			fetches := slices.ContainsFunc(pod.Spec.InitContainers, func(c corev1.Container) bool { return c.Name == memberpod.FetchContainer })
+			if memberpod.Restores(pod) != tc.want || fetches != tc.want || resource.MountsSnapshotPVC(pod) != tc.want {
+				t.Errorf("restores %v, fetches %v, holds the claim %v", memberpod.Restores(pod), fetches, resource.MountsSnapshotPVC(pod))
 			}
 		})
 	}
@@ -59,7 +60,7 @@ func TestLauncherChecksVolumeBeforeSnapshotIsFetched(t *testing.T) {
 	for _, medium := range []v1alpha2.StorageMedium{v1alpha2.StorageMediumDefault, v1alpha2.StorageMediumMemory} {
 		m := restoredMember(plainCluster(), volumeLocation())
 		m.Spec.Storage.Medium = medium
-		pod := resource.Pod(m, resource.PodIntent{MayFormCluster: true, Grant: resource.GrantEmpty, VolumeUID: "volume-uid"})
+		pod := resource.Pod(m, resource.PodIntent{MayFormCluster: true, Grant: memberpod.GrantEmpty, VolumeUID: "volume-uid"})
 		if len(pod.Spec.InitContainers) != 1 {
 			t.Fatalf("there are %d init containers, want 1: each delays the start by a second", len(pod.Spec.InitContainers))
 		}

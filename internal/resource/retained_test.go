@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func withPolicy(whenDeleted v1alpha2.VolumeRetention) *v1alpha2.EtcdCluster {
@@ -20,14 +20,14 @@ func withPolicy(whenDeleted v1alpha2.VolumeRetention) *v1alpha2.EtcdCluster {
 
 func TestOnlyTheExplicitPolicyDeletesVolumes(t *testing.T) {
 	pvc := &corev1.PersistentVolumeClaim{}
-	if !resource.Retains(plainCluster(), pvc) || !resource.Retains(withPolicy(""), pvc) {
+	if !storage.Retains(plainCluster(), pvc) || !storage.Retains(withPolicy(""), pvc) {
 		t.Error("a volume is deleted by default")
 	}
-	if resource.Retains(withPolicy(v1alpha2.VolumeDelete), pvc) {
+	if storage.Retains(withPolicy(v1alpha2.VolumeDelete), pvc) {
 		t.Error("a volume stays despite the policy Delete")
 	}
-	resource.SetAside(pvc, v1alpha2.SetAsideRestored, time.Now())
-	if !resource.Retains(withPolicy(v1alpha2.VolumeDelete), pvc) {
+	storage.SetAside(pvc, v1alpha2.SetAsideRestored, time.Now())
+	if !storage.Retains(withPolicy(v1alpha2.VolumeDelete), pvc) {
 		t.Error("a volume of the previous cluster is deleted with its successor")
 	}
 }
@@ -50,11 +50,11 @@ func TestNewestVolumesOfADeletedCluster(t *testing.T) {
 			if parts[0] == "Spare" {
 				pvc.Annotations = nil
 			} else if parts[0] != "" {
-				resource.SetAside(pvc, parts[0], time.Unix(int64(i), 0))
+				storage.SetAside(pvc, parts[0], time.Unix(int64(i), 0))
 			}
 			pvcs = append(pvcs, pvc)
 		}
-		got := resource.GroupByCluster(pvcs)[0]
+		got := storage.GroupByCluster(pvcs)[0]
 		if !slices.Equal(got.Newest, strings.Fields(want)) || got.OfLastMembers != strings.HasPrefix(want, "-") {
 			t.Errorf("%s: got %+v, want %s", all, got, want)
 		}

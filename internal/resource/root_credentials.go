@@ -4,11 +4,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
-
-// RootUser is etcd's user with all permissions.
-const RootUser = "root"
 
 // Keys of the Secret with the operator's credentials.
 const (
@@ -19,9 +18,6 @@ const (
 )
 
 const componentAuth = "authentication"
-
-// OperatorRootName returns the name of the Secret with the operator's credentials.
-func OperatorRootName(cluster string) string { return cluster + "-operator-root" }
 
 // Root is the content of the Secret in which the operator keeps the credentials of etcd's user root.
 type Root struct {
@@ -37,7 +33,7 @@ func ParseRoot(s *corev1.Secret) Root {
 		return Root{}
 	}
 	return Root{
-		Digest: s.Data[rootDigest], Managed: string(s.Data[rootUsername]) == RootUser,
+		Digest: s.Data[rootDigest], Managed: string(s.Data[rootUsername]) == intent.RootUser,
 		Password: string(s.Data[rootPassword]), Next: string(s.Data[rootNextPassword]), Declared: s.Data[task.DeclaredAccessFile],
 	}
 }
@@ -55,11 +51,12 @@ func (r Root) Passwords() (all []string) {
 // RootSecret returns the Secret with the content r.
 func RootSecret(c *v1alpha2.EtcdCluster, r Root) *corev1.Secret {
 	s := &corev1.Secret{
-		ObjectMeta: objectMeta(c.Namespace, OperatorRootName(c.Name), Labels(c.Name, c.UID, componentAuth), c.Spec.AdditionalMetadata),
-		Type:       corev1.SecretTypeOpaque,
-		Data:       r.secretData(),
+		ObjectMeta: identity.ObjectMeta(c.Namespace, identity.OperatorRootName(c.Name), identity.Labels(c.Name, c.UID, componentAuth),
+			c.Spec.AdditionalMetadata),
+		Type: corev1.SecretTypeOpaque,
+		Data: r.secretData(),
 	}
-	s.OwnerReferences = clusterOwner(c)
+	s.OwnerReferences = identity.ClusterOwner(c)
 	return s
 }
 
@@ -72,7 +69,7 @@ func (r Root) secretData() map[string][]byte {
 		data[task.DeclaredAccessFile] = r.Declared
 	}
 	if r.Managed {
-		data[rootUsername] = []byte(RootUser)
+		data[rootUsername] = []byte(intent.RootUser)
 	}
 	for key, password := range map[string]string{rootPassword: r.Password, rootNextPassword: r.Next} {
 		if password != "" {

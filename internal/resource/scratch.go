@@ -10,6 +10,8 @@ import (
 	podresource "k8s.io/component-helpers/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // scratchReserveMiB is the space for everything but the database: two WAL files, the agent's binary, and the container log.
@@ -54,7 +56,7 @@ type DryRun func(*corev1.Pod) *corev1.Pod
 // allowed. Otherwise it returns pod: nodes and quotas would count the request for as long as the member runs.
 func FitSnapshot(m *v1alpha2.EtcdMember, pod *corev1.Pod, dryRun DryRun) *corev1.Pod {
 	i := slices.IndexFunc(pod.Spec.InitContainers, func(c corev1.Container) bool {
-		return c.Name == FetchContainer && !namesEphemeralStorage(c.Resources)
+		return c.Name == memberpod.FetchContainer && !namesEphemeralStorage(c.Resources)
 	})
 	if i < 0 {
 		return pod
@@ -90,6 +92,6 @@ func fitsDefaultLimit(m *v1alpha2.EtcdMember, admitted *corev1.Pod) (size int64,
 	case strings.Contains(admitted.Annotations["kubernetes.io/limit-ranger"], string(corev1.ResourceEphemeralStorage)):
 		return size, size < limit
 	}
-	size = cmp.Or(size, min(Quota(m.Spec.Options, UsableSize(m)), maxAutopilotData))
+	size = cmp.Or(size, min(intent.Quota(m.Spec.Options, intent.UsableSize(m)), maxAutopilotData))
 	return size, size+scratchReserveMiB<<20 <= limit
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // With SELinux, a Pod without a level gets a random one. Each start of a container relabels its volumes with the Pod's level, also for a
@@ -40,7 +42,7 @@ func seLinuxLevel(namespace string) string {
 func FollowSELinuxLevel(pod *corev1.Pod, others []*corev1.Pod) bool {
 	for _, other := range others {
 		options, _ := seLinuxOptionsOf(other)
-		if options.Level != "" && !HasEnded(other) && sharesPVC(pod, other) {
+		if options.Level != "" && !memberpod.HasEnded(other) && sharesPVC(pod, other) {
 			pod.Spec.SecurityContext.SELinuxOptions = &options
 			pod.Spec.SecurityContext.SELinuxChangePolicy = securityOf(other).DeepCopy().SELinuxChangePolicy
 			return true
@@ -51,7 +53,7 @@ func FollowSELinuxLevel(pod *corev1.Pod, others []*corev1.Pod) bool {
 
 // LacksSELinuxLevel reports whether a Pod may lose access to its PVC when another Pod mounts it. Both arguments may be nil.
 func LacksSELinuxLevel(pod *corev1.Pod, node *corev1.Node) bool {
-	if pod == nil || HasEnded(pod) {
+	if pod == nil || memberpod.HasEnded(pod) {
 		return false
 	}
 	options, mountsPVC := seLinuxOptionsOf(pod)

@@ -6,6 +6,7 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -53,7 +54,7 @@ func TestPodFollowsTheSELinuxLevelOfItsVolume(t *testing.T) {
 			g.Expect(resource.LacksSELinuxLevel(running, nil)).To(Equal(tc.lacks))
 
 			elsewhere := resource.CleanupPod(c, "other", "data", resource.AgentIntent{})
-			pod := resource.CleanupPod(c, resource.PVCNameOf(member(c)), "data", resource.AgentIntent{})
+			pod := resource.CleanupPod(c, identity.PVCNameOf(member(c)), "data", resource.AgentIntent{})
 			want := pod.Spec.SecurityContext.DeepCopy()
 			if tc.want != nil {
 				want.SELinuxOptions = tc.want

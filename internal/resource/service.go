@@ -2,6 +2,7 @@ package resource
 
 import (
 	"cmp"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -9,30 +10,32 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // HeadlessService returns the Service that gives every member its DNS name. It includes members that are not ready,
 // because they have to find each other first.
 func HeadlessService(c *v1alpha2.EtcdCluster) *corev1.Service {
-	s := service(c, HeadlessServiceOf(c), servicePort("client", ClientPort), servicePort("peer", PeerPort))
+	s := service(c, identity.HeadlessServiceOf(c), servicePort("client", identity.ClientPort), servicePort("peer", identity.PeerPort))
 	s.Spec.ClusterIP = corev1.ClusterIPNone
 	s.Spec.PublishNotReadyAddresses = true
-	s.Spec.Selector = MemberPodLabels(c.UID)
+	s.Spec.Selector = identity.MemberPodLabels(c.UID)
 	return s
 }
 
 // ClientService returns the Service that routes clients to ready voters only.
 func ClientService(c *v1alpha2.EtcdCluster) *corev1.Service {
-	s := service(c, ClientServiceName(c.Name), servicePort("client", ClientPort))
-	s.Spec.Selector = MemberPodLabels(c.UID)
+	s := service(c, identity.ClientServiceName(c.Name), servicePort("client", identity.ClientPort))
+	s.Spec.Selector = identity.MemberPodLabels(c.UID)
 	s.Spec.Selector[v1alpha2.LabelRole] = v1alpha2.RoleVoter
 	if want := c.Spec.ClientService; want != nil {
-		addAnnotations(s, withoutOwnKeys(want.Annotations))
+		identity.AddAnnotations(s, identity.WithoutOwnKeys(want.Annotations))
 		s.Spec.Type = cmp.Or(want.Type, corev1.ServiceTypeClusterIP)
-		s.Spec.Ports[0].Port = cmp.Or(want.Port, ClientPort)
+		s.Spec.Ports[0].Port = cmp.Or(want.Port, identity.ClientPort)
 		s.Spec.Ports[0].NodePort = want.NodePort
 		s.Spec.LoadBalancerSourceRanges = want.LoadBalancerSourceRanges
 		if want.TrafficDistribution != "" {
@@ -79,32 +82,12 @@ func BalancerAddresses(service *corev1.Service) (all []string) {
 	return slices.DeleteFunc(all, func(host string) bool { return host == "" })
 }
 
-// ExternalHosts returns the DNS names and IP addresses that are published for clients outside Kubernetes, followed by the hosts in more,
-// without duplicates. Certificates must cover them.
-func ExternalHosts(c *v1alpha2.EtcdCluster, more ...string) (hosts []string) {
-	if c.Spec.ClientService == nil {
-		return nil
-	}
-	hosts = slices.Clone(c.Spec.ClientService.Hosts)
-	for _, endpoint := range c.Status.ExternalEndpoints {
-		if host, _, err := net.SplitHostPort(endpoint); err == nil && !slices.Contains(hosts, host) {
-			hosts = append(hosts, host)
-		}
-	}
-	for _, host := range more {
-		if !slices.Contains(hosts, host) {
-			hosts = append(hosts, host)
-		}
-	}
-	return hosts
-}
-
 func service(c *v1alpha2.EtcdCluster, name string, ports ...corev1.ServicePort) *corev1.Service {
 	s := &corev1.Service{
-		ObjectMeta: objectMeta(c.Namespace, name, Labels(c.Name, c.UID, componentCluster), c.Spec.AdditionalMetadata),
+		ObjectMeta: identity.ObjectMeta(c.Namespace, name, identity.Labels(c.Name, c.UID, identity.ComponentCluster), c.Spec.AdditionalMetadata),
 		Spec:       corev1.ServiceSpec{Type: corev1.ServiceTypeClusterIP, Ports: ports},
 	}
-	s.OwnerReferences = clusterOwner(c)
+	s.OwnerReferences = identity.ClusterOwner(c)
 	return s
 }
 
@@ -126,4 +109,43 @@ func applyTrafficDistribution(desired, actual, to *corev1.Service) {
 	case want != nil && (*want != written || actual.Spec.TrafficDistribution != nil):
 		to.Spec.TrafficDistribution = want
 	}
+}
+
+// LabelMovedTo is a label that no Pod has. After a join, the old headless Service selects it, so Kubernetes clears its endpoints. Removing
+// the selector instead would keep the stale endpoints.
+const LabelMovedTo = "etcd-operator.cozystack.io/moved-to"
+
+// IsMisrouted reports whether a Service that a join redirected no longer routes to the members of c. This happens when a Helm upgrade
+// merges its own labels back into the selector.
+func IsMisrouted(c *v1alpha2.EtcdCluster, moved *corev1.Service) bool {
+	clients := ClientService(c)
+	selector := maps.Clone(moved.Spec.Selector)
+	delete(selector, v1alpha2.LabelTakesClients)
+	switch {
+	case moved.Spec.Type == corev1.ServiceTypeExternalName:
+		return !strings.HasPrefix(moved.Spec.ExternalName, clients.Name+"."+clients.Namespace+".svc.")
+	case moved.Spec.ClusterIP == corev1.ClusterIPNone:
+		return !maps.Equal(selector, map[string]string{LabelMovedTo: c.Name})
+	}
+	return moved.Namespace != c.Namespace || !maps.Equal(selector, clients.Spec.Selector)
+}
+
+// The operator can move clients away from a slow or stuck member in two ways: a label removes the Pod from the client Service, and a
+// restart closes the existing connections.
+
+func clientsLabelValue(m *v1alpha2.EtcdMember) string {
+	return strconv.FormatBool(m.Spec.WithoutClients == nil)
+}
+
+// TakesClients reports whether a member's Pod has the label that SelectOnlyServingPods selects.
+func TakesClients(pod *corev1.Pod) bool { return pod.Labels[v1alpha2.LabelTakesClients] == "true" }
+
+// SelectOnlyServingPods narrows the selector of the client Service to Pods that should get client traffic.
+func SelectOnlyServingPods(service *corev1.Service) {
+	service.Spec.Selector[v1alpha2.LabelTakesClients] = "true"
+}
+
+// Selects reports whether a Service's selector matches a Pod.
+func Selects(service *corev1.Service, pod *corev1.Pod) bool {
+	return labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(pod.Labels))
 }

@@ -7,6 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -33,7 +35,7 @@ func TestPodsUseTheServiceAccountOfTheirStoreOrElseOfTheirCluster(t *testing.T) 
 			"archiver":  resource.Archiver(schedule, c, in).Spec,
 			"pruner":    resource.Pruner(schedule, c, task.ArchiveSettings{}, in).Spec,
 			"detector":  resource.SplitBrainDetector(c, at, in).Spec,
-			"restore":   resource.Pod(m, resource.PodIntent{Grant: resource.GrantEmpty, MayFormCluster: true}).Spec,
+			"restore":   resource.Pod(m, resource.PodIntent{Grant: memberpod.GrantEmpty, MayFormCluster: true}).Spec,
 			"successor": resource.SuccessorPod(c, resource.SuccessorPlan{Member: m.Spec}, resource.SuccessorIntent{}).Spec,
 		} {
 			want := cmp.Or(task.ServiceAccountOf(at), "etcd")
@@ -47,7 +49,7 @@ func TestPodsUseTheServiceAccountOfTheirStoreOrElseOfTheirCluster(t *testing.T) 
 func TestBackupsKeepTheirServiceAccountWhileTheNewOneIsRefused(t *testing.T) {
 	c := plainCluster()
 	c.Spec.ServiceAccountName = "old"
-	c.Status.Template = new(resource.Template(c))
+	c.Status.Template = new(intent.Template(c))
 	c.Spec.ServiceAccountName = "new"
 	schedule := &v1alpha2.EtcdSnapshotSchedule{}
 	schedule.Spec.Destination.S3 = &v1alpha2.S3Location{}

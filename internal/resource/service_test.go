@@ -7,6 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -57,7 +59,7 @@ func TestExternalEndpoints(t *testing.T) {
 			if got := c.Status.ExternalEndpoints; !slices.Equal(got, tc.endpoints) {
 				t.Errorf("endpoints are %q", got)
 			}
-			if got := resource.ExternalHosts(c); !slices.Equal(got, tc.hosts) {
+			if got := intent.ExternalHosts(c); !slices.Equal(got, tc.hosts) {
 				t.Errorf("hosts are %q", got)
 			}
 		})
@@ -69,7 +71,7 @@ func TestExternalEndpoints(t *testing.T) {
 func TestLoadBalancerWithoutAnAddressIsNoEndpoint(t *testing.T) {
 	c, s := &v1alpha2.EtcdCluster{}, &corev1.Service{}
 	c.Spec.ClientService = &v1alpha2.ClientServiceSpec{Type: corev1.ServiceTypeLoadBalancer}
-	s.Spec.Type, s.Spec.Ports = corev1.ServiceTypeLoadBalancer, []corev1.ServicePort{{Port: resource.ClientPort}}
+	s.Spec.Type, s.Spec.Ports = corev1.ServiceTypeLoadBalancer, []corev1.ServicePort{{Port: identity.ClientPort}}
 	s.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{}}
 	if got := resource.ExternalEndpoints(c, s); len(got) > 0 {
 		t.Errorf("got %q", got)

@@ -1,12 +1,8 @@
 package resource
 
 import (
-	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"maps"
 	"strconv"
-	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -16,6 +12,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -85,7 +83,9 @@ func PasswordKeys(s *corev1.Secret) (keys []string) {
 }
 
 // SnapshotLabel returns the value of LabelSnapshot for an EtcdSnapshot with this name.
-func SnapshotLabel(name string) string { return shortenName(name, validation.LabelValueMaxLength) }
+func SnapshotLabel(name string) string {
+	return identity.ShortenName(name, validation.LabelValueMaxLength)
+}
 
 // AgentJobName returns the name of the Job for an attempt.
 func AgentJobName(snapshot string, kind task.Kind, number int, request string) string {
@@ -93,28 +93,15 @@ func AgentJobName(snapshot string, kind task.Kind, number int, request string) s
 	switch kind {
 	case task.Save:
 	case task.Verify:
-		suffix = "-drill-" + digest(request, 6) + suffix
+		suffix = "-drill-" + identity.Digest(request, 6) + suffix
 	default:
 		suffix = "-" + string(kind) + suffix
 	}
-	return shortenName(snapshot, validation.DNS1123LabelMaxLength-len(suffix)) + suffix
+	return identity.ShortenName(snapshot, validation.DNS1123LabelMaxLength-len(suffix)) + suffix
 }
 
 // InheritedAgentJobName returns the name of the Job with which version 0.5 of the operator takes a snapshot.
 func InheritedAgentJobName(snapshot string) string { return snapshot + "-snapshot" }
-
-// shortenName shortens a name. A digest keeps shortened names distinct.
-func shortenName(name string, maxLength int) string {
-	if len(name) <= maxLength {
-		return name
-	}
-	return strings.TrimRight(name[:maxLength-9], "-.") + "-" + digest(name, 8)
-}
-
-func digest(text string, length int) string {
-	sum := sha256.Sum256([]byte(text))
-	return hex.EncodeToString(sum[:])[:length]
-}
 
 // AgentJob returns the Job for an attempt. Kubernetes does not retry it, because the operator decides about further
 // attempts.
@@ -125,18 +112,18 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 	}
 	name := s.Name
 	if in.Adopt {
-		name += "-adopt-" + digest(string(s.UID), 6) // the backup may also contain Jobs of the original
+		name += "-adopt-" + identity.Digest(string(s.UID), 6) // the backup may also contain Jobs of the original
 	}
 	meta := helperMeta(s.Namespace, AgentJobName(name, in.Kind, in.Number, in.Request), map[string]string{
-		labelName:                  "etcd-snapshot",
-		labelComponent:             "snapshot",
-		labelManagedBy:             "etcd-operator",
+		identity.LabelName:         "etcd-snapshot",
+		identity.LabelComponent:    "snapshot",
+		identity.LabelManagedBy:    "etcd-operator",
 		v1alpha2.LabelSnapshot:     SnapshotLabel(s.Name),
 		v1alpha2.LabelSnapshotOf:   SnapshotLabel(s.Spec.ClusterRef.Name),
 		v1alpha2.LabelSnapshotTask: string(in.Kind),
 		v1alpha2.LabelAttempt:      strconv.Itoa(in.Number),
 	}, in.Members)
-	excludeFromBackups(&meta)
+	identity.ExcludeFromBackups(&meta)
 	job := &batchv1.Job{
 		ObjectMeta: meta,
 		Spec: batchv1.JobSpec{
@@ -148,7 +135,8 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 			},
 		},
 	}
-	metav1.SetMetaDataLabel(&job.ObjectMeta, labelInstance, shortenName(s.Spec.ClusterRef.Name, validation.LabelValueMaxLength))
+	metav1.SetMetaDataLabel(&job.ObjectMeta, identity.LabelInstance,
+		identity.ShortenName(s.Spec.ClusterRef.Name, validation.LabelValueMaxLength))
 	preventConsolidation(&job.Spec.Template.ObjectMeta)
 	if in.Request != "" {
 		metav1.SetMetaDataAnnotation(&job.ObjectMeta, v1alpha2.AnnotationVerify, in.Request)
@@ -157,7 +145,7 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 		metav1.SetMetaDataAnnotation(&job.ObjectMeta, v1alpha2.AnnotationAgentResources, r.String())
 	}
 	if in.Kind == task.Verify {
-		annotateListedImage(&job.ObjectMeta, ImagesFor(in.EtcdImages, in.Customization)[in.EtcdVersion])
+		annotateListedImage(&job.ObjectMeta, intent.ImagesFor(in.EtcdImages, in.Customization)[in.EtcdVersion])
 	}
 	if in.Members != nil && in.Members.ServiceAccountName != "" {
 		metav1.SetMetaDataAnnotation(&job.ObjectMeta, annotationServiceAccount, in.Members.ServiceAccountName)
@@ -172,10 +160,10 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 }
 
 func agentTask(s *v1alpha2.EtcdSnapshot, in AgentIntent) task.Task {
-	t := task.Task{Snapshot: s.Name, UID: string(storedOwner(s)), Location: s.Spec.Destination, Compression: s.Spec.Compression}
+	t := task.Task{Snapshot: s.Name, UID: string(identity.StoredOwner(s)), Location: s.Spec.Destination, Compression: s.Spec.Compression}
 	t.Archive = in.Archive
 	if in.Kind == task.Save {
-		origin, _ := OriginOf(s)
+		origin, _ := identity.OriginOf(s)
 		t.Adopt = in.Adopt
 		t.OriginalUID = string(origin.UID)
 		t.Expect = origin.Artifact
@@ -234,19 +222,6 @@ func JobDependencies(job *batchv1.Job) map[string]bool {
 		}
 	}
 	return needs
-}
-
-// VerificationVersion returns the version of etcd that a verification runs. It is the version of the member that the snapshot
-// was taken from or, if unknown, the version of the cluster.
-func VerificationVersion(s *v1alpha2.EtcdSnapshot, c *v1alpha2.EtcdCluster) string {
-	version := ""
-	if s.Status.Artifact != nil && isVersion(s.Status.Artifact.EtcdVersion) {
-		version = s.Status.Artifact.EtcdVersion
-	}
-	if c != nil {
-		version = cmp.Or(version, WantedVersion(c))
-	}
-	return version
 }
 
 // preventConsolidation keeps Karpenter from evicting a Pod to consolidate nodes, unless users have set the annotation. The next attempt

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -109,7 +110,7 @@ func TestASnapshotChoosesOnlyTheVersionOfItsImage(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Version: "3.6.16"}}
 	for stored, want := range map[string]string{"3.5.35": "3.5.35", "3.5.35-other@sha256:0123": "3.6.16"} {
 		s := &v1alpha2.EtcdSnapshot{Status: v1alpha2.EtcdSnapshotStatus{Artifact: &v1alpha2.SnapshotArtifact{EtcdVersion: stored}}}
-		if got := resource.VerificationVersion(s, c); got != want {
+		if got := intent.VerificationVersion(s, c); got != want {
 			t.Errorf("%s: %s", stored, got)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -33,7 +35,7 @@ func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.
 	helper := helperIntent{members: in.Members, platformUserIDs: in.PlatformUserIDs, mountsPVC: s.Spec.Destination.PVC != nil}
 	pod := helperSpec(helper, agentContainer(in, s.Spec.Destination, taskText))
 	if in.Members == nil && in.Earlier != nil {
-		copyFields(&pod, in.Earlier, forHelperPods)
+		intent.CopyFields(&pod, in.Earlier, intent.ForHelperPods)
 	}
 	if in.Members == nil {
 		pod.ServiceAccountName = s.Status.ServiceAccountName
@@ -78,7 +80,7 @@ func useEtcdImage(pod *corev1.PodSpec, in AgentIntent) {
 	pod.InitContainers = []corev1.Container{install}
 	pod.Volumes = append(pod.Volumes, emptyDir(volumeAgent))
 
-	agent.Image = EtcdImage(in.EtcdRepository, in.EtcdImages, in.EtcdVersion, in.Customization)
+	agent.Image = intent.EtcdImage(in.EtcdRepository, in.EtcdImages, in.EtcdVersion, in.Customization)
 	agent.Command[0] = staged
 	agent.VolumeMounts = append(agent.VolumeMounts, corev1.VolumeMount{Name: volumeAgent, MountPath: agentDir, ReadOnly: true})
 }
@@ -88,13 +90,13 @@ func addEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	agent := &pod.Containers[0]
 	if in.Source.Trust != "" {
 		sources := []corev1.VolumeProjection{{ConfigMap: &corev1.ConfigMapProjection{
-			Name: in.Source.Trust, Items: keyItems(trustFile),
+			Name: in.Source.Trust, Items: keyItems(identity.TrustFile),
 		}}}
 		if in.Source.Client != "" {
 			keys := []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey}
 			if in.Source.HasClientCAs {
 				sources = nil
-				keys = append(keys, trustFile)
+				keys = append(keys, identity.TrustFile)
 			}
 			sources = append(sources, corev1.VolumeProjection{Secret: &corev1.SecretProjection{
 				Name:  in.Source.Client,
@@ -105,7 +107,7 @@ func addEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	}
 	if in.Source.Root != "" {
 		// The key of the next password is gone once its change is complete. The attempt then has to fail, and not wait for its deadline.
-		agent.Env = append(agent.Env, corev1.EnvVar{Name: task.EnvEtcdUser, Value: RootUser},
+		agent.Env = append(agent.Env, corev1.EnvVar{Name: task.EnvEtcdUser, Value: intent.RootUser},
 			secretKeyEnv(task.EnvEtcdPassword, in.Source.Root, in.Source.PasswordKey, true))
 	}
 }

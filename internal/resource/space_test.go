@@ -7,6 +7,8 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -52,15 +54,15 @@ func TestQuotaFitsVolume(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := plainCluster()
 			c.Spec.Storage.Size, c.Spec.Options = apiresource.MustParse(tc.volume), &v1alpha2.EtcdOptions{QuotaBackendBytes: tc.chosen}
-			if got := resource.Quota(c.Spec.Options, c.Spec.Storage.Size); got != tc.want {
+			if got := intent.Quota(c.Spec.Options, c.Spec.Storage.Size); got != tc.want {
 				t.Errorf("the quota is %d, want %d", got, tc.want)
 			}
-			if got := resource.QuotaOfPod(resource.Pod(member(c), resource.PodIntent{})); got != tc.want {
+			if got := memberpod.QuotaOfPod(resource.Pod(member(c), resource.PodIntent{})); got != tc.want {
 				t.Errorf("etcd gets %d, want %d", got, tc.want)
 			}
 		})
 	}
-	if got := resource.QuotaOfPod(&corev1.Pod{}); got != 2*gib {
+	if got := memberpod.QuotaOfPod(&corev1.Pod{}); got != 2*gib {
 		t.Errorf("a Pod without the flag has %d", got)
 	}
 }
@@ -71,7 +73,7 @@ func TestOnlyASpareStartsWithALargerQuota(t *testing.T) {
 	for votes, want := range map[bool]int64{false: 1700, true: 1600} {
 		m := resource.Member(c, resource.MemberIntent{Spare: true})
 		m.Status.IsVoter = votes
-		if got := resource.QuotaOfPod(resource.Pod(m, resource.PodIntent{})); got != want {
+		if got := memberpod.QuotaOfPod(resource.Pod(m, resource.PodIntent{})); got != want {
 			t.Errorf("as a voter: %t; got %d, want %d", votes, got, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -28,7 +29,7 @@ func TestANodeAffinityKeepsTheDefaultSpreadingOnlyInNewClusters(t *testing.T) {
 			c := fullCluster()
 			c.Spec.Affinity, c.Spec.TopologySpreadConstraints, c.Status.SpreadWithNodeAffinity = tc.own, tc.constraints, isNew
 			m := resource.Member(c, resource.MemberIntent{Ordinal: 1})
-			hashes[resource.TemplateHash(resource.TemplateOf(m))] = true
+			hashes[intent.TemplateHash(intent.TemplateOf(m))] = true
 			got := resource.Pod(m, resource.PodIntent{}).Spec.Affinity
 			switch {
 			case !spread && !reflect.DeepEqual(got, tc.own):

@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -32,7 +34,7 @@ func TestStartupCheckIsNotSelectedAsMember(t *testing.T) {
 	}}
 	pod := resource.StartupCheck(c, resource.StartupCheckIntent{})
 	for name, selector := range map[string]map[string]string{
-		"member Pods":             resource.MemberPodLabels(c.UID),
+		"member Pods":             identity.MemberPodLabels(c.UID),
 		"the headless Service":    resource.HeadlessService(c).Spec.Selector,
 		"the client Service":      resource.ClientService(c).Spec.Selector,
 		"the disruption budget":   resource.DisruptionBudget(c, 3, 3, 0).Spec.Selector.MatchLabels,
@@ -93,13 +95,13 @@ func TestStartupCheckHashCoversAllSettingsThatAffectTheResult(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			before, after := fullCluster(), fullCluster()
 			tc.change(after)
-			if got := resource.NeedsStartupCheck(before, after); got != tc.needsCheck {
+			if got := intent.NeedsStartupCheck(before, after); got != tc.needsCheck {
 				t.Errorf("needs a check: %t", got)
 			}
-			if got := resource.StartupCheckHash(before) != resource.StartupCheckHash(after); got != tc.changesHash {
+			if got := intent.StartupCheckHash(before) != intent.StartupCheckHash(after); got != tc.changesHash {
 				t.Errorf("changes the hash: %t", got)
 			}
-			if kept := resource.KeepCheckedSettings(after, before); resource.StartupCheckHash(kept) != resource.StartupCheckHash(before) {
+			if kept := intent.KeepCheckedSettings(after, before); intent.StartupCheckHash(kept) != intent.StartupCheckHash(before) {
 				t.Error("KeepCheckedSettings does not restore all settings in the hash")
 			}
 		})

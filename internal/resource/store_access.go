@@ -1,9 +1,12 @@
 package resource
 
 import (
+	"cmp"
+
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -53,7 +56,7 @@ func addRotatableStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) 
 func addStoreCAs(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
 	if secret, key := task.CABundleOf(at); secret != nil {
 		mountFiles(pod, volumeStoreCA, task.StoreCARoot, []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{
-			LocalObjectReference: *secret, Items: []corev1.KeyToPath{{Key: key, Path: trustFile}},
+			LocalObjectReference: *secret, Items: []corev1.KeyToPath{{Key: key, Path: identity.TrustFile}},
 		}}})
 	}
 }
@@ -65,4 +68,12 @@ func addPrivateKeys(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
 			Secret: &corev1.SecretProjection{LocalObjectReference: *ref, Items: keyItems(task.KeysFile), Optional: new(true)},
 		}})
 	}
+}
+
+// annotationServiceAccount on a Job names the ServiceAccount that its cluster had. Admission policies may change the Pod template.
+const annotationServiceAccount = "etcd-operator.cozystack.io/service-account"
+
+// useStoreAccount replaces the cluster's ServiceAccount with that of a store, if the store names one. No API token is mounted for either.
+func useStoreAccount(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
+	pod.ServiceAccountName = cmp.Or(task.ServiceAccountOf(at), pod.ServiceAccountName)
 }

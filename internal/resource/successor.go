@@ -11,7 +11,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/storage"
 	"github.com/cozystack/etcd-operator/internal/untrusted"
 )
 
@@ -32,13 +36,6 @@ const (
 	// sharedVolumeReserve must stay free on a volume with the data of two members: two WAL files of 64 MiB for each.
 	sharedVolumeReserve = 256 << 20
 )
-
-const DataContainer = "check-data"
-
-// SettingsContainer and DataContainer are the init containers with the two checks.
-const SettingsContainer = "check-settings"
-
-const componentSuccessor = "successor"
 
 // SuccessorPlan is stored in an annotation of the successor's Pod. The Pod exists first, and the EtcdMember is later created from the plan.
 type SuccessorPlan struct {
@@ -61,51 +58,18 @@ type SuccessorIntent struct {
 	Survivor  AgentSource // the running member that has the data, if that is the source
 }
 
-// IsSuccessor reports whether a Pod or a PVC was created for a successor, and is not a member's yet.
-func IsSuccessor(o metav1.Object) bool { return o.GetLabels()[labelComponent] == componentSuccessor }
-
-// SuccessorOf returns the record of the successor of the active recovery, or else of the preparation. It is nil if there is none.
-func SuccessorOf(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySuccessor {
-	if r := ActiveRecovery(c); r != nil {
-		return r.Successor
-	}
-	return PreparationOf(&c.Status).Successor
-}
-
-// HasSpeculativeSuccessor reports whether the successor copies the data without waiting for the members to stop.
-func HasSpeculativeSuccessor(c *v1alpha2.EtcdCluster) bool {
-	record := SuccessorOf(c)
-	return record != nil && record.Speculative
-}
-
-// SuccessorUsesLastGood reports whether the successor gets the settings of status.template instead of the spec.
-func SuccessorUsesLastGood(c *v1alpha2.EtcdCluster) bool {
-	if r := ActiveRecovery(c); r != nil {
-		return r.ProvenSettings
-	}
-	return PreparationOf(&c.Status).ProvenSettings
-}
-
-// SuccessorName returns the name of the successor, or an empty string if no recovery has one now.
-func SuccessorName(c *v1alpha2.EtcdCluster) string {
-	if record := SuccessorOf(c); record != nil {
-		return MemberName(c.Name, c.UID, record.Ordinal)
-	}
-	return ""
-}
-
 // SuccessorPlanOf returns the plan of a Pod, and false if it was not created for a successor.
 func SuccessorPlanOf(pod *corev1.Pod) (SuccessorPlan, bool) {
 	p, err := untrusted.Decode[SuccessorPlan]([]byte(pod.Annotations[v1alpha2.AnnotationSuccessor]))
-	return p, err == nil && p.Member.Restore != nil && isVersion(p.Member.Version)
+	return p, err == nil && p.Member.Restore != nil && intent.IsVersion(p.Member.Version)
 }
 
 // Describes reports whether the plan has the identity of m. Users can edit the annotation, so it must not control any field that they
 // cannot set in the cluster's spec. The scheme of the peer URL follows spec.tls, so it may differ.
 func (p SuccessorPlan) Describes(m *v1alpha2.EtcdMember) bool {
 	wanted := m.Spec
-	wanted.PeerURL = peerURLWith(m, IsSecure(p.Member.PeerURL))
-	wanted.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: wanted.PeerURL})
+	wanted.PeerURL = intent.PeerURLWith(m, identity.IsSecure(p.Member.PeerURL))
+	wanted.InitialCluster = identity.InitialCluster(identity.Peer{Name: m.Name, URL: wanted.PeerURL})
 	identity := func(s v1alpha2.EtcdMemberSpec) []any {
 		return []any{
 			s.ClusterName, s.HeadlessService, s.PeerURL, s.InitialCluster, s.ClusterToken, s.ClaimName, s.Subdirectory, s.DataDirectory,
@@ -117,29 +81,29 @@ func (p SuccessorPlan) Describes(m *v1alpha2.EtcdMember) bool {
 
 // SuccessorMember returns the EtcdMember that the successor would get now. shared is the volume that it reuses, or nil.
 func SuccessorMember(c *v1alpha2.EtcdCluster, shared *corev1.PersistentVolumeClaim) *v1alpha2.EtcdMember {
-	ordinal := SuccessorOf(c).Ordinal
+	ordinal := intent.SuccessorOf(c).Ordinal
 	m := Member(successorTarget(c), MemberIntent{Ordinal: ordinal, InitialMember: true, ReusableVolume: shared})
-	m.Spec.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: m.Spec.PeerURL})
-	m.Spec.ClusterToken = fmt.Sprintf("%s-%d", ClusterToken(c.Namespace, c.Name, c.UID), ordinal)
-	m.Spec.SignedTokens = memberTokens(successorTarget(c), m.Spec.ClusterToken)
-	if IsInitialRestore(c) {
-		m.Spec.InitialAuth = RootLoginOf(c)
+	m.Spec.InitialCluster = identity.InitialCluster(identity.Peer{Name: m.Name, URL: m.Spec.PeerURL})
+	m.Spec.ClusterToken = fmt.Sprintf("%s-%d", identity.ClusterToken(c.Namespace, c.Name, c.UID), ordinal)
+	m.Spec.SignedTokens = intent.MemberTokens(successorTarget(c), m.Spec.ClusterToken)
+	if intent.IsInitialRestore(c) {
+		m.Spec.InitialAuth = intent.RootLoginOf(c)
 	}
 	return m
 }
 
 func successorTarget(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
-	if SuccessorUsesLastGood(c) {
-		return Target(c, false)
+	if intent.SuccessorUsesLastGood(c) {
+		return intent.Target(c, false)
 	}
-	return WithoutFailedSettings(c)
+	return intent.WithoutFailedSettings(c)
 }
 
 // SuccessorPVC returns the PVC of a successor that has its own volume.
-func SuccessorPVC(c *v1alpha2.EtcdCluster, record DataRecord) *corev1.PersistentVolumeClaim {
+func SuccessorPVC(c *v1alpha2.EtcdCluster, record storage.DataRecord) *corev1.PersistentVolumeClaim {
 	pvc := PVC(SuccessorMember(c, nil))
-	pvc.Labels = clusterHelperMeta(c, pvc.Name, componentSuccessor).Labels
-	SetDataRecord(pvc, record)
+	pvc.Labels = clusterHelperMeta(c, pvc.Name, identity.ComponentSuccessor).Labels
+	storage.SetDataRecord(pvc, record)
 	return pvc
 }
 
@@ -147,12 +111,12 @@ func SuccessorPVC(c *v1alpha2.EtcdCluster, record DataRecord) *corev1.Persistent
 func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) *corev1.Pod {
 	m := SuccessorMember(c, nil)
 	m.Spec = p.Member
-	in.Grant = GrantEmpty
-	pod, meta := Pod(m, in.PodIntent), clusterHelperMeta(successorTarget(c), m.Name, componentSuccessor)
+	in.Grant = memberpod.GrantEmpty
+	pod, meta := Pod(m, in.PodIntent), clusterHelperMeta(successorTarget(c), m.Name, identity.ComponentSuccessor)
 	pod.Labels = meta.Labels
 	pod.OwnerReferences = meta.OwnerReferences
 	pod.Spec.SchedulingGates = nil
-	pod.Annotations[v1alpha2.AnnotationSuccessor] = encodeJSON(p)
+	pod.Annotations[v1alpha2.AnnotationSuccessor] = identity.EncodeJSON(p)
 	pod.Spec.Affinity = ignoreMembers(c, pod.Spec.Affinity)
 	reserve := 0
 	if m.Spec.Subdirectory != "" {
@@ -172,7 +136,7 @@ func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) 
 
 	// The first container is the fetch container with the task Reach, which only waits for the data source.
 	reach := *fetch.DeepCopy()
-	reach.Name = installerContainer
+	reach.Name = memberpod.InstallerContainer
 	reach.Args[slices.Index(reach.Args, string(task.Fetch))] = string(task.Reach)
 	check := func(name, what string) corev1.Container {
 		o := *etcd.DeepCopy()
@@ -187,9 +151,9 @@ func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) 
 		return o
 	}
 	fetch.Resources = WithScratch(fetch.Resources, in.CopyBytes)
-	pod.Spec.InitContainers = []corev1.Container{*fetch, check(DataContainer, "data")}
-	if !HasSpeculativeSuccessor(c) {
-		pod.Spec.InitContainers = slices.Insert(pod.Spec.InitContainers, 0, reach, check(SettingsContainer, "settings"))
+	pod.Spec.InitContainers = []corev1.Container{*fetch, check(memberpod.DataContainer, "data")}
+	if !intent.HasSpeculativeSuccessor(c) {
+		pod.Spec.InitContainers = slices.Insert(pod.Spec.InitContainers, 0, reach, check(memberpod.SettingsContainer, "settings"))
 	}
 	annotateLocalVolumes(m, pod)
 	return pod
@@ -207,9 +171,9 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 		t.Until.AtLeast = in.Revision
 		t.Until.CurrentTimeline = c.Status.ClusterID
 	}
-	t.RemovedUsers = RemovedUsers(c)
+	t.RemovedUsers = intent.RemovedUsers(c)
 	t.AcceptsCorrupt = in.IsChosen
-	if t.Access == "" && !t.MemberData && RootLoginOf(c) != "" && StageOf(c, ClientPlane) == v1alpha2.TLSMutual {
+	if t.Access == "" && !t.MemberData && intent.RootLoginOf(c) != "" && intent.StageOf(c, identity.ClientPlane) == v1alpha2.TLSMutual {
 		t.InitialAuth = v1alpha2.RootWithCertificate // the operator knows no password of root, and needs none
 	}
 	t.FromSender = t.Location.PVC != nil
@@ -222,26 +186,16 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 	return t, func(pod *corev1.PodSpec) { addStoreAccess(pod, t.Location, true) }
 }
 
-// RemovedUsers returns the users that the operator has managed, and that the spec no longer declares.
-func RemovedUsers(c *v1alpha2.EtcdCluster) []string {
-	if c.Spec.Auth == nil || c.Status.AuthHistory == nil {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(c.Status.AuthHistory.Users), func(name string) bool {
-		return slices.ContainsFunc(c.Spec.Auth.Users, func(u v1alpha2.AuthUser) bool { return u.Name == name })
-	})
-}
-
 // SurvivorAccess returns how a successor connects to a member that runs without a quorum. Password authentication would need one.
 func SurvivorAccess(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) AgentSource {
-	_, secured := MemberTrust(m, ClientPlane)
+	_, secured := intent.MemberTrust(m, identity.ClientPlane)
 	access := AgentSource{ClusterID: c.Status.ClusterID, Endpoints: []task.Endpoint{
-		{Member: m.Name, URL: ClientURLOf(m, secured), MinPingInterval: MinPingInterval(m.Spec.Options)},
+		{Member: m.Name, URL: identity.ClientURLOf(m, secured), MinPingInterval: intent.MinPingInterval(m.Spec.Options)},
 	}}
 	if secured {
-		access.Trust = TrustName(c.Name, ClientPlane, BundleOf(c, ClientPlane))
-		access.Client = OperatorClientName(c.Name)
-		access.HasClientCAs = len(ClientsOnlyCAs(c, ClientPlane)) > 0
+		access.Trust = identity.TrustName(c.Name, identity.ClientPlane, intent.BundleOf(c, identity.ClientPlane))
+		access.Client = identity.OperatorClientName(c.Name)
+		access.HasClientCAs = len(intent.ClientsOnlyCAs(c, identity.ClientPlane)) > 0
 	}
 	return access
 }
@@ -273,7 +227,7 @@ func ignoreMembers(c *v1alpha2.EtcdCluster, a *corev1.Affinity) *corev1.Affinity
 		t.LabelSelector.MatchExpressions = append(t.LabelSelector.MatchExpressions, metav1.LabelSelectorRequirement{
 			Key: v1alpha2.LabelClusterUID, Operator: metav1.LabelSelectorOpNotIn, Values: []string{string(c.UID)},
 		})
-		if IsInitialRestore(c) { // orphaned members have another UID
+		if intent.IsInitialRestore(c) { // orphaned members have another UID
 			t.LabelSelector.MatchExpressions = append(t.LabelSelector.MatchExpressions, metav1.LabelSelectorRequirement{
 				Key: v1alpha2.LabelCluster, Operator: metav1.LabelSelectorOpNotIn, Values: []string{c.Name},
 			})
@@ -290,10 +244,10 @@ func SenderOf(pod *corev1.Pod) (s task.Sender) {
 
 // SetSender tells the successor which Pod sends the data.
 func SetSender(pod *corev1.Pod, s task.Sender) {
-	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationSender, encodeJSON(s))
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationSender, identity.EncodeJSON(s))
 }
 
 // IsPreparedFor reports whether a recovery has created a Pod for m, which m does not own yet.
 func IsPreparedFor(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
-	return IsSuccessor(pod) && ControlledBy(pod, ClusterUID(m)) && m.Spec.Restore != nil && m.Spec.Restore.Prepared
+	return identity.IsSuccessor(pod) && identity.ControlledBy(pod, identity.ClusterUID(m)) && m.Spec.Restore != nil && m.Spec.Restore.Prepared
 }

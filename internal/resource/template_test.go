@@ -9,6 +9,7 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -27,12 +28,12 @@ func TestPodIsStaleOnlyAfterUpdateForRestart(t *testing.T) {
 	}
 	c.Spec.Options = &v1alpha2.EtcdOptions{SnapshotCount: new(int64(6000))}
 	c.Spec.Storage.Size = apiresource.MustParse("5Gi")
-	resource.UpdateForRestart(c, m, m.Spec.PeerURL, false)
+	intent.UpdateForRestart(c, m, m.Spec.PeerURL, false)
 	if *m.Spec.Options.SnapshotCount != 6000 || m.Spec.Storage.Size.Cmp(c.Spec.Storage.Size) == 0 || !resource.IsStale(m, first) {
 		t.Errorf("the member has %d and %s", *m.Spec.Options.SnapshotCount, m.Spec.Storage.Size.String())
 	}
 	second := resource.Pod(m, resource.PodIntent{})
-	resource.UpdateForRestart(c, m, m.Spec.PeerURL, false)
+	intent.UpdateForRestart(c, m, m.Spec.PeerURL, false)
 	third := resource.Pod(m, resource.PodIntent{})
 	if !resource.IsStale(m, first) || !resource.IsStale(m, second) || resource.IsStale(m, third) {
 		t.Error("after a second update, both earlier Pods must be stale, and the next one must not")
@@ -46,7 +47,7 @@ func TestOnDeletePodIsCurrentAgainAfterChangeIsReverted(t *testing.T) {
 	pod := resource.Pod(m, resource.PodIntent{})
 	before := c.Spec.Options
 	c.Spec.Options = &v1alpha2.EtcdOptions{SnapshotCount: new(int64(6000))}
-	resource.UpdateForRestart(c, m, m.Spec.PeerURL, true)
+	intent.UpdateForRestart(c, m, m.Spec.PeerURL, true)
 	if !resource.IsStale(m, pod) {
 		t.Fatal("a Pod without the new settings is not stale")
 	}
@@ -56,15 +57,15 @@ func TestOnDeletePodIsCurrentAgainAfterChangeIsReverted(t *testing.T) {
 	}
 	c.Spec.Options = before
 	m.Spec.Storage.Size = apiresource.MustParse("9Gi") // the volume grew meanwhile, which needs no restart
-	resource.UpdateForRestart(c, m, m.Spec.PeerURL, true)
+	intent.UpdateForRestart(c, m, m.Spec.PeerURL, true)
 	if resource.IsStale(m, pod) {
 		t.Error("the change was reverted, but the Pod is still stale")
 	}
-	resource.UpdateForRestart(c, m, m.Spec.PeerURL, true)
+	intent.UpdateForRestart(c, m, m.Spec.PeerURL, true)
 	if !resource.IsStale(m, pod) {
 		t.Error("a restart without changes was requested, but the Pod is not stale")
 	}
-	resource.UpdateForRestart(c, m, m.Spec.PeerURL, false)
+	intent.UpdateForRestart(c, m, m.Spec.PeerURL, false)
 	if !resource.IsStale(m, pod) {
 		t.Error("a restart by the operator was requested, but the Pod is not stale")
 	}
@@ -78,9 +79,9 @@ func TestPodWithOtherListenersIsStale(t *testing.T) {
 	m := member(c)
 	pod, before := resource.Pod(m, resource.PodIntent{}), c.Spec.Options
 	c.Spec.TLS.Client.AcceptPlaintext, c.Spec.Options = false, &v1alpha2.EtcdOptions{SnapshotCount: new(int64(6000))}
-	resource.UpdateForRestart(c, m, m.Spec.PeerURL, false)
+	intent.UpdateForRestart(c, m, m.Spec.PeerURL, false)
 	c.Spec.Options = before
-	resource.UpdateForRestart(c, m, m.Spec.PeerURL, false)
+	intent.UpdateForRestart(c, m, m.Spec.PeerURL, false)
 	if !resource.IsStale(m, pod) {
 		t.Error("a Pod that still serves clients without TLS is not stale")
 	}
@@ -98,29 +99,29 @@ func TestEveryDifferenceHasAClass(t *testing.T) {
 		"restartedAt",
 	}
 	live, grow, replace := []string{"additionalMetadata"}, []string{"storage.size"}, []string{"storage.storageClassName"}
-	want := resource.Changes{Live: live, Restart: restarts, Grow: grow, Replace: replace}
-	if diff := cmp.Diff(want, resource.Differences(after, member(before), true)); diff != "" {
+	want := intent.Changes{Live: live, Restart: restarts, Grow: grow, Replace: replace}
+	if diff := cmp.Diff(want, intent.Differences(after, member(before), true)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	want.Grow, want.Replace = nil, slices.Concat(grow, replace)
-	if diff := cmp.Diff(want, resource.Differences(after, member(before), false)); diff != "" {
+	if diff := cmp.Diff(want, intent.Differences(after, member(before), false)); diff != "" {
 		t.Errorf("on a volume that does not grow (-want +got):\n%s", diff)
 	}
 	m := member(before)
 	m.Spec.Storage.Medium = v1alpha2.StorageMediumMemory
-	if got := resource.Differences(after, m, true); len(got.Restart)+len(got.Grow) > 0 || !slices.Contains(got.Replace, "options") {
+	if got := intent.Differences(after, m, true); len(got.Restart)+len(got.Grow) > 0 || !slices.Contains(got.Replace, "options") {
 		t.Errorf("a member in memory would be restarted: %v", got)
 	}
 	m.Status.Grant = &v1alpha2.StartGrant{State: v1alpha2.GrantOpen} // the member has not started yet, so it has no data to lose
-	if got := resource.Differences(after, m, true); !slices.Equal(got.Restart, restarts) {
+	if got := intent.Differences(after, m, true); !slices.Equal(got.Restart, restarts) {
 		t.Errorf("a member in memory that has never started does not get the new settings: %v", got)
 	}
-	if got := resource.Differences(before, member(before), true); !cmp.Equal(got, resource.Changes{}) {
+	if got := intent.Differences(before, member(before), true); !cmp.Equal(got, intent.Changes{}) {
 		t.Errorf("a new member differs in %v", got)
 	}
 	rewritten := plainCluster()
 	rewritten.Spec.Storage.Size = apiresource.MustParse("1024Mi")
-	if got := resource.Differences(rewritten, member(before), true); !cmp.Equal(got, resource.Changes{}) {
+	if got := intent.Differences(rewritten, member(before), true); !cmp.Equal(got, intent.Changes{}) {
 		t.Errorf("the same size written differently is a difference in %v", got)
 	}
 }
@@ -129,23 +130,23 @@ func TestEveryDifferenceHasAClass(t *testing.T) {
 // argument), otherwise those of status.template, the last settings that worked. additionalMetadata always comes from the spec.
 func TestTargetIsSpecOrRecordedTemplate(t *testing.T) {
 	old, c := plainCluster(), fullCluster()
-	if resource.Target(c, false) != c {
+	if intent.Target(c, false) != c {
 		t.Error("without a recorded template, the target is not the spec")
 	}
 	m := member(old)
-	record := resource.TemplateOf(m)
+	record := intent.TemplateOf(m)
 	c.Status.Template = &record
-	if resource.Target(c, true) != c {
+	if intent.Target(c, true) != c {
 		t.Error("the spec may be rolled out, but is not the target")
 	}
-	target := resource.Target(c, false)
-	if diff := cmp.Diff(record, resource.Template(target)); diff != "" {
+	target := intent.Target(c, false)
+	if diff := cmp.Diff(record, intent.Template(target)); diff != "" {
 		t.Errorf("the target differs from the recorded template (-want +got):\n%s", diff)
 	}
-	if got, want := resource.Differences(target, m, true), (resource.Changes{Live: []string{"additionalMetadata"}}); !cmp.Equal(got, want) {
+	if got, want := intent.Differences(target, m, true), (intent.Changes{Live: []string{"additionalMetadata"}}); !cmp.Equal(got, want) {
 		t.Errorf("a member with the recorded template differs in %v", got)
 	}
-	if resource.TemplateHash(record) == resource.TemplateHash(resource.Template(c)) {
+	if intent.TemplateHash(record) == intent.TemplateHash(intent.Template(c)) {
 		t.Error("two different templates have the same hash")
 	}
 }
@@ -164,9 +165,9 @@ func TestChangesPlacement(t *testing.T) {
 		"larger requests":       {func(s *v1alpha2.EtcdClusterSpec) { s.Resources = fullCluster().Spec.Resources }, true},
 	} {
 		c := plainCluster()
-		before := resource.Template(c)
+		before := intent.Template(c)
 		tc.change(&c.Spec)
-		if got := resource.ChangesPlacement(resource.Template(c), before); got != tc.want {
+		if got := intent.ChangesPlacement(intent.Template(c), before); got != tc.want {
 			t.Errorf("%s: ChangesPlacement is %t", name, got)
 		}
 	}
@@ -176,17 +177,17 @@ func TestRestartAnnotationRestartsOnce(t *testing.T) {
 	c := plainCluster()
 	m := member(c)
 	c.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: "noon"}
-	if got := resource.Differences(c, m, true).Restart; !slices.Equal(got, []string{"restartedAt"}) {
+	if got := intent.Differences(c, m, true).Restart; !slices.Equal(got, []string{"restartedAt"}) {
 		t.Fatalf("after a requested restart, the member differs in %v", got)
 	}
-	resource.UpdateForRestart(c, m, m.Spec.PeerURL, false)
-	record := resource.TemplateOf(m)
+	intent.UpdateForRestart(c, m, m.Spec.PeerURL, false)
+	record := intent.TemplateOf(m)
 	c.Status.Template = &record
 	if got := resource.Pod(m, resource.PodIntent{}).Annotations[v1alpha2.AnnotationRestartedAt]; got != "noon" {
 		t.Errorf("the annotation of the Pod is %q, want noon", got)
 	}
 	c.Annotations = nil
-	if got := resource.Differences(c, m, true).Restart; got != nil {
+	if got := intent.Differences(c, m, true).Restart; got != nil {
 		t.Errorf("removing the annotation is a difference in %v", got)
 	}
 }
@@ -205,7 +206,7 @@ func TestUpdateLiveKeepsMetadataOfOthers(t *testing.T) {
 	c.Spec.AdditionalMetadata = &v1alpha2.AdditionalMetadata{
 		Labels: map[string]string{"team": "b", v1alpha2.LabelMember: "stolen"}, Annotations: map[string]string{v1alpha2.AnnotationMemberID: "2f"},
 	}
-	resource.UpdateLive(c, m)
+	intent.UpdateLive(c, m)
 	if m.Labels["team"] != "b" || m.Labels["old"] != "" || m.Labels["added-by"] != "others" || m.Labels[v1alpha2.LabelMember] != own {
 		t.Errorf("the labels are %v", m.Labels)
 	}

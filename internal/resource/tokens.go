@@ -3,14 +3,13 @@ package resource
 import (
 	"crypto/sha256"
 	"fmt"
-	"regexp"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 const (
@@ -24,49 +23,6 @@ const (
 
 // defaultTokenLifetime is longer than etcd's five minutes, because a JWT expires even while it is in use.
 const defaultTokenLifetime = 24 * time.Hour
-
-// TokenKeyName returns the name of the Secret with the desired JWT signing key. It is empty if c uses simple tokens.
-func TokenKeyName(c *v1alpha2.EtcdCluster) string {
-	if tokens := memberTokens(c, clusterTokenOf(c)); tokens != nil {
-		return tokens.KeySecretName
-	}
-	return ""
-}
-
-// IsTokenKeyName reports whether a name has the form of TokenKeyName.
-func IsTokenKeyName(c *v1alpha2.EtcdCluster, name string) bool {
-	suffix, ours := strings.CutPrefix(name, c.Name)
-	return ours && tokenKeySuffix.MatchString(suffix)
-}
-
-var tokenKeySuffix = regexp.MustCompile(`^-token-key-\d+-[0-9a-f]{10}$`)
-
-// memberTokens returns the JWT settings for members with this initial cluster token. Each recovery has a new cluster token, and so a new
-// key: a restore rewinds etcd's auth revision, which would make revoked JWTs valid again.
-func memberTokens(c *v1alpha2.EtcdCluster, clusterToken string) *v1alpha2.MemberSignedTokens {
-	if c.Spec.Auth == nil || c.Spec.Auth.SignedTokens == nil {
-		return nil
-	}
-	desired := *c.Spec.Auth.SignedTokens.DeepCopy()
-	name := fmt.Sprintf("%s-token-key-%d-%s", c.Name, desired.KeyVersion, digest(string(c.UID)+clusterToken, 10))
-	return &v1alpha2.MemberSignedTokens{SignedTokens: desired, KeySecretName: name}
-}
-
-func templateTokens(tokens *v1alpha2.MemberSignedTokens) *v1alpha2.SignedTokens {
-	if tokens == nil {
-		return nil
-	}
-	return &tokens.SignedTokens
-}
-
-func setTokens(spec *v1alpha2.EtcdClusterSpec, tokens *v1alpha2.SignedTokens) {
-	switch {
-	case spec.Auth != nil:
-		spec.Auth.SignedTokens = tokens
-	case tokens != nil:
-		spec.Auth = &v1alpha2.AuthSpec{SignedTokens: tokens}
-	}
-}
 
 // TokenFlag returns the flag with which etcd signs tokens with the key in a file. etcd checks the signature of every request, and an
 // HMAC costs least. A public key would be of no use: every member has to sign, also to revoke expired leases.
@@ -136,16 +92,18 @@ func MarkLostTokenKey(pod *corev1.Pod) {
 // TokenKeySecret returns a Secret with a key. It is not immutable, because a kubelet would go on mounting a lost key from its cache.
 func TokenKeySecret(c *v1alpha2.EtcdCluster, name, key string) *corev1.Secret {
 	s := &corev1.Secret{
-		ObjectMeta: objectMeta(c.Namespace, name, Labels(c.Name, c.UID, componentTokenKey), c.Spec.AdditionalMetadata),
+		ObjectMeta: identity.ObjectMeta(c.Namespace, name, identity.Labels(c.Name, c.UID, componentTokenKey), c.Spec.AdditionalMetadata),
 		Type:       corev1.SecretTypeOpaque,
-		Data:       map[string][]byte{signingKeyFile: []byte(key), signingKeySum: []byte(digest(key, 2*sha256.Size))},
+		Data:       map[string][]byte{signingKeyFile: []byte(key), signingKeySum: []byte(identity.Digest(key, 2*sha256.Size))},
 	}
-	s.OwnerReferences = clusterOwner(c)
+	s.OwnerReferences = identity.ClusterOwner(c)
 	return s
 }
 
 // IsTokenKeySecret reports whether s has the labels of a TokenKeySecret.
-func IsTokenKeySecret(s *corev1.Secret) bool { return s.Labels[labelComponent] == componentTokenKey }
+func IsTokenKeySecret(s *corev1.Secret) bool {
+	return s.Labels[identity.LabelComponent] == componentTokenKey
+}
 
 // ParseTokenKey returns the key in a Secret, and its checksum. Both are empty if s is nil or was edited.
 func ParseTokenKey(s *corev1.Secret) (key, sum string) {
@@ -154,7 +112,7 @@ func ParseTokenKey(s *corev1.Secret) (key, sum string) {
 	}
 	key = string(s.Data[signingKeyFile])
 	sum = string(s.Data[signingKeySum])
-	if key == "" || sum != digest(key, 2*sha256.Size) {
+	if key == "" || sum != identity.Digest(key, 2*sha256.Size) {
 		return "", ""
 	}
 	return key, sum

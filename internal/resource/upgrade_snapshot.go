@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // UpgradeSnapshot returns the EtcdSnapshot that is taken before the version of c changes. spec says where it is stored.
@@ -25,7 +26,7 @@ func UpgradeSnapshot(c *v1alpha2.EtcdCluster, spec v1alpha2.EtcdSnapshotSpec, at
 // SafetySnapshot returns the safety snapshot that is taken before a recovery stops in-memory members. Only users delete it.
 func SafetySnapshot(c *v1alpha2.EtcdCluster, spec v1alpha2.EtcdSnapshotSpec) *v1alpha2.EtcdSnapshot {
 	s := UpgradeSnapshot(c, spec, metav1.Time{})
-	s.Name = c.Name + "-before-restore-" + strconv.FormatInt(LastRecoveryNumber(c), 10)
+	s.Name = c.Name + "-before-restore-" + strconv.FormatInt(intent.LastRecoveryNumber(c), 10)
 	delete(s.Labels, v1alpha2.LabelBeforeVersion)
 	return s
 }

@@ -8,6 +8,7 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -43,8 +44,8 @@ func TestAPodWithoutTheDefaultForItsLogIsNotRestarted(t *testing.T) {
 	pod := resource.Pod(m, resource.PodIntent{})
 	etcd := &pod.Spec.Containers[0]
 	etcd.Args = slices.DeleteFunc(etcd.Args, func(arg string) bool { return strings.HasPrefix(arg, "--snapshot-count=") })
-	resource.UpdateForRestart(changed, m, m.Spec.PeerURL, true)
-	resource.UpdateForRestart(c, m, m.Spec.PeerURL, true)
+	intent.UpdateForRestart(changed, m, m.Spec.PeerURL, true)
+	intent.UpdateForRestart(c, m, m.Spec.PeerURL, true)
 	if resource.IsStale(m, pod) {
 		t.Error("the Pod is stale")
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
@@ -165,7 +166,7 @@ func (w *world) save(s *v1alpha2.EtcdSnapshot) {
 	}
 	cluster, key := w.cluster(), must(prerequisite.PublicKey(w.ctx, w.kube, namespace, at))
 	var settings *task.ArchiveSettings
-	if schedule := w.schedule().Spec; resource.IsBaseSnapshot(s) || schedule.Continuous != nil && !schedule.Suspend {
+	if schedule := w.schedule().Spec; intent.IsBaseSnapshot(s) || schedule.Continuous != nil && !schedule.Suspend {
 		settings = resource.BaseSnapshotSettings(cluster)
 	}
 	w.present.change(func() { w.present.model.SetVersion(cluster.Status.Version) })
@@ -179,7 +180,7 @@ func (w *world) save(s *v1alpha2.EtcdSnapshot) {
 	w.setStatus(s)
 	switch {
 	case s.Labels[v1alpha2.LabelSchedule] == "", s.Annotations[v1alpha2.AnnotationExtraBase] != "":
-	case resource.IsBaseSnapshot(s):
+	case intent.IsBaseSnapshot(s):
 		w.windowStarts = append(w.windowStarts, time.Now())
 	default: // it counts for keepLast, but no window begins with it
 		w.windowStarts = append(w.windowStarts, forever)

@@ -26,9 +26,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/schedule"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/metrics"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -180,7 +180,7 @@ func (w *world) createCluster(version string, from *archive.Point) {
 	w.must(w.kube.Create(w.ctx, c))
 	m := &v1alpha2.EtcdMember{Namespace: namespace, Name: string(c.UID)}
 	m.Labels = map[string]string{v1alpha2.LabelCluster: c.Name, v1alpha2.LabelClusterUID: string(c.UID)}
-	m.Spec.ClusterName, m.Spec.PeerURL, m.Status.IsVoter = c.Name, resource.PeerURL(m.Name, c.Name, namespace, false), true
+	m.Spec.ClusterName, m.Spec.PeerURL, m.Status.IsVoter = c.Name, identity.PeerURL(m.Name, c.Name, namespace, false), true
 	w.must(w.kube.Create(w.ctx, m))
 	w.form(c, from)
 }

@@ -15,7 +15,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
 
@@ -70,7 +70,7 @@ func (s *snapshotBench) uploadAged(keys int) {
 func (s *snapshotBench) restoreAged() {
 	before := s.refresh().Status.ClusterID
 	s.request(v1alpha2.RecoverySpec{
-		Token:  resource.RecoveryToken(resource.RestoreToken, s.cluster.UID, time.Now().Unix()),
+		Token:  intent.RecoveryToken(intent.RestoreToken, s.cluster.UID, time.Now().Unix()),
 		Source: new(s.bucket.Location("by-hand.db", false)),
 	})
 	s.awaitNewCluster(before)

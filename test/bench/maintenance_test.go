@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
@@ -30,7 +30,7 @@ func TestMaintenance(t *testing.T) {
 	}
 	p.measure("restart", p.restart)
 	p.measure("upgrade", p.upgrade)
-	p.measure("downgrade", func() { p.roll(func(o *v1alpha2.EtcdCluster) { resource.RequestVersion(o, etcdVersion) }) })
+	p.measure("downgrade", func() { p.roll(func(o *v1alpha2.EtcdCluster) { intent.RequestVersion(o, etcdVersion) }) })
 	p.measure("add-two", func() { p.resize(5) })
 	p.measure("remove-two", func() { p.resize(3) })
 	p.measure("10-transfers", func() {

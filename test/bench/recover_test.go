@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
@@ -60,7 +60,7 @@ func TestRecovery(t *testing.T) {
 
 func (p *benchCluster) awaitPrepared() {
 	p.await("the preparation", func() bool {
-		preparation := resource.PreparationOf(&p.refresh().Status)
+		preparation := intent.PreparationOf(&p.refresh().Status)
 		if preparation.State == v1alpha2.PreparationFailed {
 			p.t.Fatal(preparation.Message)
 		}
@@ -90,7 +90,7 @@ func TestRestoreInPlace(t *testing.T) {
 	for range count {
 		w, began, before := s.startWriterWith(s.followEndpoints), time.Now(), s.refresh().Status.ClusterID
 		s.request(v1alpha2.RecoverySpec{
-			Token:       resource.RecoveryToken(resource.RestoreToken, s.cluster.UID, began.Unix()),
+			Token:       intent.RecoveryToken(intent.RestoreToken, s.cluster.UID, began.Unix()),
 			SnapshotRef: &corev1.LocalObjectReference{Name: s.last.Name},
 		})
 		s.await(whole.name, func() bool { return s.ready() && s.cluster.Status.ClusterID != before })

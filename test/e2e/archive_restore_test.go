@@ -19,7 +19,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
@@ -70,7 +71,7 @@ func (c *cluster) dataOfSecret(name string) map[string][]byte {
 func (w *watchedObject) connectAPIServer() (stop func()) {
 	w.t.Helper()
 	server := &envtest.Environment{ControlPlaneStartTimeout: waitLimit, BinaryAssetsDirectory: testbed.Programs()}
-	flags, pair := server.ControlPlane.GetAPIServer().Configure(), w.dataOfSecret(resource.OperatorClientName(w.name))
+	flags, pair := server.ControlPlane.GetAPIServer().Configure(), w.dataOfSecret(identity.OperatorClientName(w.name))
 	flags.Set("etcd-servers", strings.Replace(w.forward(), "http:", "https:", 1))
 	flags.Set("etcd-compaction-interval", "0") // the compactor panics after the restore of data without compact_rev_key
 	for flag, data := range map[string][]byte{
@@ -161,7 +162,7 @@ func TestClusterWithoutVolumesRecoversFromTheArchive(t *testing.T) {
 	w := &busyCluster{d.cluster, d.startLoad()}
 
 	t.Log("a point that the archive lacks stops no member")
-	members, token := w.memberNames(), resource.RecoveryToken(resource.RestoreToken, w.get().UID, 1)
+	members, token := w.memberNames(), intent.RecoveryToken(intent.RestoreToken, w.get().UID, 1)
 	request := v1alpha2.RecoverySpec{Token: token, Source: &at, Until: &v1alpha2.ArchiveTarget{Revision: 1 << 40}}
 	w.Expect(w.patchSpec(map[string]any{"recovery": request})).To(gomega.Succeed())
 	w.awaitFor(archiveLimit, "the restore fails", func() {

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // TestAuthenticationIsEnabledAndDisabledUnderLoad enables authentication on a running cluster whose clients use certificates. Then it
@@ -34,11 +34,11 @@ func TestAuthenticationIsEnabledAndDisabledUnderLoad(t *testing.T) {
 	}
 	c.awaitAuth("True")
 	c.Expect(testbed.Delete(c.ctx, &corev1.Secret{
-		Namespace: c.namespace, Name: resource.OperatorRootName(c.name),
+		Namespace: c.namespace, Name: identity.OperatorRootName(c.name),
 	})).To(gomega.Succeed())
 	c.await("the operator's Secret is recreated", func() {
 		var secret corev1.Secret
-		key := client.ObjectKey{Namespace: c.namespace, Name: resource.OperatorRootName(c.name)}
+		key := client.ObjectKey{Namespace: c.namespace, Name: identity.OperatorRootName(c.name)}
 		c.Expect(testbed.Get(c.ctx, key, &secret)).To(gomega.Succeed())
 		c.Expect(string(secret.Data["password"])).To(gomega.Equal("root-4"))
 	})

@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const issuerName = "ca"
@@ -59,7 +59,7 @@ func TestClusterFormsOnceCertManagerIsInstalledAndRenewsWithoutARestart(t *testi
 	c.await(victim+" is gone", func() { c.Expect(c.memberNames()).NotTo(gomega.ContainElement(victim)) })
 	c.awaitReady(3)
 
-	for _, name := range []string{c.name + "-server-tls", c.name + "-peer-tls", resource.IssuedClientName(c.name)} {
+	for _, name := range []string{c.name + "-server-tls", c.name + "-peer-tls", identity.IssuedClientName(c.name)} {
 		c.expectReissued(name)
 	}
 	c.stopAndVerify(load)
@@ -81,11 +81,11 @@ func (c *cluster) expectReissued(secret string) {
 		c.Expect(now).NotTo(gomega.Equal(before))
 		switch secret {
 		case c.name + "-server-tls":
-			c.Expect(c.servedSerials(resource.ClientPort)).To(gomega.HaveEach(pki.Serial(now)))
+			c.Expect(c.servedSerials(identity.ClientPort)).To(gomega.HaveEach(pki.Serial(now)))
 		case c.name + "-peer-tls":
-			c.Expect(c.servedSerials(resource.PeerPort)).To(gomega.HaveEach(pki.Serial(now)))
+			c.Expect(c.servedSerials(identity.PeerPort)).To(gomega.HaveEach(pki.Serial(now)))
 		default:
-			c.Expect(c.readCertificate(resource.OperatorClientName(c.name))).To(gomega.Equal(now))
+			c.Expect(c.readCertificate(identity.OperatorClientName(c.name))).To(gomega.Equal(now))
 		}
 	})
 	c.awaitCondition(v1alpha2.ConditionTLSReady, "True")
@@ -104,7 +104,7 @@ func TestIssuerCAIsReplacedWithAllCertificatesAtOnce(t *testing.T) {
 
 	old := c.reissue(issuerName)
 	c.await("cert-manager has created another CA", func() { c.Expect(c.readCertificate(issuerName)).NotTo(gomega.Equal(old)) })
-	for _, name := range []string{c.name + "-server-tls", c.name + "-peer-tls", resource.IssuedClientName(c.name)} {
+	for _, name := range []string{c.name + "-server-tls", c.name + "-peer-tls", identity.IssuedClientName(c.name)} {
 		c.reissue(name)
 	}
 	c.await("clients with certificates of the previous CA are still accepted", func() {
@@ -125,8 +125,8 @@ func TestIssuerCAIsReplacedWithAllCertificatesAtOnce(t *testing.T) {
 		c.Expect(condition(o, v1alpha2.ConditionTLSReady)).To(gomega.HavePrefix("True"))
 	})
 	c.awaitReady(3)
-	c.Expect(c.servedSerials(resource.ClientPort)).To(gomega.HaveEach(pki.Serial(c.readCertificate(c.name + "-server-tls"))))
-	c.Expect(c.servedSerials(resource.PeerPort)).To(gomega.HaveEach(pki.Serial(c.readCertificate(c.name + "-peer-tls"))))
+	c.Expect(c.servedSerials(identity.ClientPort)).To(gomega.HaveEach(pki.Serial(c.readCertificate(c.name + "-server-tls"))))
+	c.Expect(c.servedSerials(identity.PeerPort)).To(gomega.HaveEach(pki.Serial(c.readCertificate(c.name + "-peer-tls"))))
 	c.Expect(c.identity()).To(gomega.Equal(before))
 	c.stopAndVerify(load)
 }
@@ -146,7 +146,7 @@ func TestCAExpiringBeforeItsCertificatesLosesNoWrite(t *testing.T) {
 
 	trusted := x509.NewCertPool()
 	trusted.AddCert(c.readCertificate(issuerName))
-	for _, name := range []string{c.name + "-server-tls", c.name + "-peer-tls", resource.IssuedClientName(c.name)} {
+	for _, name := range []string{c.name + "-server-tls", c.name + "-peer-tls", identity.IssuedClientName(c.name)} {
 		_, err := c.readCertificate(name).Verify(x509.VerifyOptions{Roots: trusted, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 		c.Expect(err).NotTo(gomega.HaveOccurred(), name)
 	}
@@ -176,7 +176,7 @@ func TestCertManagerSettingsChangeOnARunningCluster(t *testing.T) {
 		o.Spec.TLS.Peer.CertManager.CertManagerCertificates = wanted
 	})
 	c.await("all certificates are as the spec says, and in use", func() {
-		for _, name := range []string{c.name + "-server-tls", c.name + "-peer-tls", resource.IssuedClientName(c.name)} {
+		for _, name := range []string{c.name + "-server-tls", c.name + "-peer-tls", identity.IssuedClientName(c.name)} {
 			leaf := c.readCertificate(name)
 			c.Expect(leaf.NotAfter.Sub(leaf.NotBefore)).To(gomega.BeNumerically("~", 48*time.Hour, time.Minute), name)
 			key, ok := leaf.PublicKey.(*rsa.PublicKey)
@@ -212,9 +212,9 @@ func (c *cluster) nameIssuers(ref v1alpha2.IssuerReference) {
 // expectIssuedInUse checks that members and operator use the certificates that cert-manager has issued last.
 func (c *cluster) expectIssuedInUse() {
 	c.t.Helper()
-	c.Expect(c.servedSerials(resource.ClientPort)).To(gomega.HaveEach(pki.Serial(c.readCertificate(c.name + "-server-tls"))))
-	c.Expect(c.servedSerials(resource.PeerPort)).To(gomega.HaveEach(pki.Serial(c.readCertificate(c.name + "-peer-tls"))))
-	c.Expect(c.readCertificate(resource.OperatorClientName(c.name))).To(gomega.Equal(c.readCertificate(resource.IssuedClientName(c.name))))
+	c.Expect(c.servedSerials(identity.ClientPort)).To(gomega.HaveEach(pki.Serial(c.readCertificate(c.name + "-server-tls"))))
+	c.Expect(c.servedSerials(identity.PeerPort)).To(gomega.HaveEach(pki.Serial(c.readCertificate(c.name + "-peer-tls"))))
+	c.Expect(c.readCertificate(identity.OperatorClientName(c.name))).To(gomega.Equal(c.readCertificate(identity.IssuedClientName(c.name))))
 }
 
 // removeCertManager removes cert-manager from the testbed now and when the test ends.

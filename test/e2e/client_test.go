@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
@@ -122,7 +123,7 @@ func (c *cluster) clientSecret() *corev1.Secret {
 func (c *cluster) memberURLs() (all []string) {
 	c.t.Helper()
 	for _, name := range c.memberNames() {
-		all = append(all, fmt.Sprintf("https://%s:%d", resource.Host(name, c.name, c.namespace), resource.ClientPort))
+		all = append(all, fmt.Sprintf("https://%s:%d", identity.Host(name, c.name, c.namespace), identity.ClientPort))
 	}
 	return all
 }

@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -106,7 +106,7 @@ func (c *cluster) expectIdentityRefused(at v1alpha2.SnapshotLocation) {
 		at.GCS.WorkloadIdentity = &v1alpha2.GoogleIdentity{ServiceAccountName: "default", Provider: provider}
 	}
 	c.change(func(o *v1alpha2.EtcdCluster) {
-		token := resource.RecoveryToken(resource.RestoreToken, o.UID, 1)
+		token := intent.RecoveryToken(intent.RestoreToken, o.UID, 1)
 		o.Spec.Recovery = &v1alpha2.RecoverySpec{Token: token, Source: &at, Until: &v1alpha2.ArchiveTarget{}}
 	})
 	c.awaitFor(archiveLimit, "the restore fails", func() {

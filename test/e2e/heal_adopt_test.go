@@ -54,7 +54,7 @@ func TestDeletedEtcdMembersAreRecreated(t *testing.T) {
 
 // awaitAdopted waits until new EtcdMembers with the old names exist and own the Pods, and verifies that the members in etcd are the same
 // as before. gone has the UIDs of the deleted EtcdMembers.
-func (w *busyCluster) awaitAdopted(before identity, gone map[string]bool) {
+func (w *busyCluster) awaitAdopted(before clusterIdentity, gone map[string]bool) {
 	w.t.Helper()
 	w.await("the EtcdMembers are recreated", func() {
 		members := w.members()

@@ -215,8 +215,8 @@ func TestMembersThatHangOrCrashTogetherAreNotReplaced(t *testing.T) {
 
 // namesOnly returns the names of the members as an identity without IDs, for expectNoReplacement. It queries only Kubernetes, because etcd
 // may not respond.
-func (w *busyCluster) namesOnly() identity {
-	id := identity{Members: map[string]string{}}
+func (w *busyCluster) namesOnly() clusterIdentity {
+	id := clusterIdentity{Members: map[string]string{}}
 	for _, name := range w.memberNames() {
 		id.Members[name] = ""
 	}

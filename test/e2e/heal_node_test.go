@@ -88,7 +88,7 @@ func TestReinstalledNodeDoesNotStartMembersWithoutData(t *testing.T) {
 	for n := 2; slices.Contains(initialNodes, node); n++ {
 		node = fmt.Sprintf("node%d", n)
 	}
-	victims, before := map[*busyCluster]string{disk: "", ram: ""}, map[*busyCluster]identity{}
+	victims, before := map[*busyCluster]string{disk: "", ram: ""}, map[*busyCluster]clusterIdentity{}
 	for w := range victims {
 		w.scale(3)
 		w.awaitReady(3)

@@ -91,7 +91,7 @@ func (c *cluster) replacements() (all []string) {
 }
 
 // expectSurvivors verifies that the cluster has the same members and volumes as before, except that the victims were replaced.
-func (w *busyCluster) expectSurvivors(before identity, victims ...string) {
+func (w *busyCluster) expectSurvivors(before clusterIdentity, victims ...string) {
 	w.t.Helper()
 	now := w.identity()
 	w.Expect(now.ClusterID).To(gomega.Equal(before.ClusterID))
@@ -136,7 +136,7 @@ func (w *busyCluster) expectKeptFor(during time.Duration, harm func() (repair fu
 
 // expectNoReplacement verifies for some time that no replacement begins: the members keep the names in before, and the status lists only
 // the replacements in recorded.
-func (w *busyCluster) expectNoReplacement(during time.Duration, before identity, recorded []string) {
+func (w *busyCluster) expectNoReplacement(during time.Duration, before clusterIdentity, recorded []string) {
 	w.t.Helper()
 	w.Consistently(func(g gomega.Gomega) {
 		outer := w.Gomega

@@ -19,6 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
@@ -90,7 +92,7 @@ func (w *invariants) check(ctx context.Context) {
 		w.serving++
 	}
 	var pods corev1.PodList
-	if testbed.List(ctx, &pods, append(w.selectOwn(), client.MatchingLabels(resource.MemberPodLabels(o.UID)))...) != nil {
+	if testbed.List(ctx, &pods, append(w.selectOwn(), client.MatchingLabels(identity.MemberPodLabels(o.UID)))...) != nil {
 		return
 	}
 	for i := range pods.Items {
@@ -172,8 +174,8 @@ func listMembers(ctx context.Context, dial traffic.Dialer, p *corev1.Pod) (*clie
 // rootAccount returns root with the password that the operator uses now. The password is empty if the Secret cannot be read.
 func (w *invariants) rootAccount(ctx context.Context) account {
 	var secret corev1.Secret
-	_ = testbed.Get(ctx, client.ObjectKey{Namespace: w.namespace, Name: resource.OperatorRootName(w.name)}, &secret)
-	return account{resource.RootUser, resource.ParseRoot(&secret).Password}
+	_ = testbed.Get(ctx, client.ObjectKey{Namespace: w.namespace, Name: identity.OperatorRootName(w.name)}, &secret)
+	return account{intent.RootUser, resource.ParseRoot(&secret).Password}
 }
 
 // checkMembership checks the member list that one member returns: it has the cluster ID of the status, no reused peer URL, and at most one

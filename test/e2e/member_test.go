@@ -137,16 +137,16 @@ func (c *cluster) value(key string) (value string) {
 	return value
 }
 
-// identity is everything that must not change when Pods are deleted or restarted.
-type identity struct {
+// clusterIdentity is everything that must not change when Pods are deleted or restarted.
+type clusterIdentity struct {
 	ClusterID string
 	Members   map[string]string // etcd's member IDs by name
 	Volumes   map[string]string // UIDs of the PVCs by name
 }
 
-func (c *cluster) identity() identity {
+func (c *cluster) identity() clusterIdentity {
 	c.t.Helper()
-	id := identity{ClusterID: c.get().Status.ClusterID, Members: c.memberIDs(), Volumes: map[string]string{}}
+	id := clusterIdentity{ClusterID: c.get().Status.ClusterID, Members: c.memberIDs(), Volumes: map[string]string{}}
 	c.Expect(id.ClusterID).NotTo(gomega.BeEmpty())
 	for _, claim := range c.claims() {
 		id.Volumes[claim.Name] = string(claim.UID)

@@ -272,7 +272,9 @@ func (e *earlierCluster) readIdentity() {
 		if err != nil {
 			return err
 		}
-		e.before = identity{ClusterID: strconv.FormatUint(list.Header.ClusterId, 16), Members: map[string]string{}, Volumes: map[string]string{}}
+		e.before = clusterIdentity{
+			ClusterID: strconv.FormatUint(list.Header.ClusterId, 16), Members: map[string]string{}, Volumes: map[string]string{},
+		}
 		for _, m := range list.Members {
 			e.before.Members[m.Name] = strconv.FormatUint(m.ID, 16)
 		}

@@ -72,7 +72,7 @@ func upgradeUnderClusters(t *testing.T) {
 	paused.await("all Pods of the paused cluster are gone", func() { paused.Expect(paused.pods()).To(gomega.BeEmpty()) })
 
 	running := []*cluster{plain.cluster, secured, inMemory.cluster, saved.cluster}
-	var before []identity
+	var before []clusterIdentity
 	var starts []map[string]int32
 	for _, c := range running {
 		before, starts = append(before, c.identity()), append(starts, c.restartCounts())

@@ -12,7 +12,7 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // TestPeerPortNeedsACertificateByDefault asks the peer port for the member list. Only a cluster that has chosen plaintext gives it.
@@ -38,7 +38,7 @@ func (c *cluster) listsMembersToAnyone(ip string) bool {
 	}}
 	for _, scheme := range []string{"http://", "https://"} {
 		request, err := http.NewRequestWithContext(c.ctx, http.MethodGet,
-			scheme+net.JoinHostPort(ip, strconv.Itoa(resource.PeerPort))+"/members", nil)
+			scheme+net.JoinHostPort(ip, strconv.Itoa(identity.PeerPort))+"/members", nil)
 		c.Expect(err).NotTo(gomega.HaveOccurred())
 		response, err := anyone.Do(request)
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
@@ -84,7 +84,7 @@ func TestRecipeGoesBackToASnapshotAndUndoesThat(t *testing.T) {
 
 	r.change(func(o *v1alpha2.EtcdCluster) {
 		o.Spec.Recovery = &v1alpha2.RecoverySpec{
-			Token:  resource.RecoveryToken(resource.RestoreToken, o.UID, resource.LastRecoveryNumber(o)+1),
+			Token:  intent.RecoveryToken(intent.RestoreToken, o.UID, intent.LastRecoveryNumber(o)+1),
 			Source: &v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "absent", SubPath: "saved.db"}},
 		}
 	})

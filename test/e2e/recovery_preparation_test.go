@@ -14,7 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
@@ -22,13 +23,13 @@ import (
 func (c *cluster) awaitPrepared() *corev1.Pod {
 	c.t.Helper()
 	c.await("the recovery is prepared", func() {
-		p := resource.PreparationOf(&c.get().Status)
+		p := intent.PreparationOf(&c.get().Status)
 		if p.State == v1alpha2.PreparationFailed {
 			c.t.Fatalf("the preparation has failed: %s", p.Message)
 		}
 		c.Expect(p.State).To(gomega.Equal(v1alpha2.PreparationComplete), p.Message)
 	})
-	return c.pod(resource.SuccessorName(c.get()))
+	return c.pod(intent.SuccessorName(c.get()))
 }
 
 func (c *cluster) expectStartedFrom(prepared *corev1.Pod) {
@@ -49,7 +50,7 @@ func TestPreparationEndsWhenTheQuorumReturns(t *testing.T) {
 	w.awaitAcks(w.load, 20)
 	isNotFound := gomega.MatchError(apierrors.IsNotFound, "IsNotFound")
 	w.await("the prepared Pod and its PVC are gone", func() {
-		for name, o := range map[string]client.Object{first.Name: &corev1.Pod{}, resource.PVCName(first.Name): &corev1.PersistentVolumeClaim{}} {
+		for name, o := range map[string]client.Object{first.Name: &corev1.Pod{}, identity.PVCName(first.Name): &corev1.PersistentVolumeClaim{}} {
 			w.Expect(testbed.Get(w.ctx, client.ObjectKey{Namespace: w.namespace, Name: name}, o)).To(isNotFound)
 		}
 	})

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
@@ -79,7 +80,7 @@ func TestWithdrawnRestoreKeepsMembersAndWrites(t *testing.T) {
 	before, names := w.memberIDs(), w.memberNames()
 	ask := func(source *v1alpha2.SnapshotLocation, volumes ...string) {
 		w.change(func(c *v1alpha2.EtcdCluster) {
-			token := resource.RecoveryToken(resource.RestoreToken, c.UID, resource.LastRecoveryNumber(c)+1)
+			token := intent.RecoveryToken(intent.RestoreToken, c.UID, intent.LastRecoveryNumber(c)+1)
 			c.Spec.Recovery = &v1alpha2.RecoverySpec{Token: token, Source: source, Volumes: volumes}
 		})
 	}

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // forward accepts connections on loopback and forwards each one to the first member that accepts it. So a program keeps one address for
@@ -112,7 +112,7 @@ func TestRestoreInPlaceFromAnS3Store(t *testing.T) {
 	formerID, at := c.get().Status.ClusterID, c.bucket.Location("saved.db", true)
 	at.S3.ServerSideEncryption = v1alpha2.S3Encryption{Algorithm: "aws:kms", KMSKeyID: "alias/etcd"}
 	c.change(func(o *v1alpha2.EtcdCluster) {
-		o.Spec.Recovery = &v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, o.UID, time.Now().Unix()), Source: &at}
+		o.Spec.Recovery = &v1alpha2.RecoverySpec{Token: intent.RecoveryToken(intent.RestoreToken, o.UID, time.Now().Unix()), Source: &at}
 	})
 	c.awaitFor(archiveLimit, "the members are replaced", func() {
 		c.Expect(c.get().Status.ClusterID).NotTo(gomega.BeElementOf("", formerID))

@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/diagnose"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 func deletedWithVolumes(o *v1alpha2.EtcdCluster) {
@@ -53,7 +53,7 @@ func (c *cluster) runKubectl(args []string) {
 func (c *cluster) clientCA() []byte {
 	c.t.Helper()
 	var secret corev1.Secret
-	key := client.ObjectKey{Namespace: c.namespace, Name: resource.CASecretName(c.name, resource.ClientPlane)}
+	key := client.ObjectKey{Namespace: c.namespace, Name: identity.CASecretName(c.name, identity.ClientPlane)}
 	c.Expect(testbed.Get(c.ctx, key, &secret)).To(gomega.Succeed())
 	return secret.Data[corev1.TLSCertKey]
 }

@@ -18,8 +18,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Names of the Secrets that a user provides.
@@ -200,7 +200,7 @@ func (p *userCA) fromUnknownCA() map[string][]byte {
 // awaitServed waits until all members use the certificates in the user's Secrets.
 func (w *busyCluster) awaitServed(p *userCA) {
 	w.t.Helper()
-	for name, port := range map[string]int{serverSecret: resource.ClientPort, peerSecret: resource.PeerPort} {
+	for name, port := range map[string]int{serverSecret: identity.ClientPort, peerSecret: identity.PeerPort} {
 		var secret corev1.Secret
 		w.Expect(testbed.Get(w.ctx, client.ObjectKey{Namespace: w.namespace, Name: name}, &secret)).To(gomega.Succeed())
 		m, err := pki.Parse(secret.Data)

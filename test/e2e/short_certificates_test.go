@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // TestCertificatesOfMinutesAreRenewedManyTimes uses certificates that expire after 2 minutes and CAs that expire after
@@ -31,7 +31,7 @@ func TestCertificatesOfMinutesAreRenewedManyTimes(t *testing.T) {
 			authorities[ca.Fingerprint] = true
 		}
 		w.await("all members return their certificates", func() {
-			for _, serial := range w.servedSerials(resource.ClientPort) {
+			for _, serial := range w.servedSerials(identity.ClientPort) {
 				leaves[serial] = true
 			}
 		})

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
@@ -192,9 +192,9 @@ func TestSlowLeaderLosesTheLeadAndItsClientsUntilItRecovers(t *testing.T) {
 
 	t.Log("it leaves the Service, and its clients leave it")
 	w.await(victim+" runs again in its Pod", func() {
-		container := resource.EtcdStatus(w.pod(victim))
+		container := memberpod.EtcdStatus(w.pod(victim))
 		w.Expect(container.LastTerminationState.Terminated).NotTo(gomega.BeNil())
-		w.Expect(container.LastTerminationState.Terminated).To(gomega.Satisfy(resource.IsRequestedExit))
+		w.Expect(container.LastTerminationState.Terminated).To(gomega.Satisfy(memberpod.IsRequestedExit))
 		w.Expect(container.Started).To(gomega.HaveValue(gomega.BeTrue()))
 	})
 	w.awaitInService(victim, false)

@@ -38,7 +38,7 @@ type earlierCluster struct {
 	selfSigned bool             // etcd generates its own peer certificates
 	official   bool             // the operator of operator.etcd.io created it
 	trust      *tls.Config      // TLS settings of the clients; nil without TLS
-	before     identity         // IDs and volumes before the takeover
+	before     clusterIdentity  // IDs and volumes before the takeover
 	starts     map[string]int32 // restart counts by the UID of the Pod
 }
 

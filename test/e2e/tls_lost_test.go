@@ -9,7 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
@@ -41,7 +42,7 @@ func TestAdvisedPauseRegainsAccessAfterTheClientCAAndAVoterAreLost(t *testing.T)
 	d.Expect(bed.CutPeers(d.ctx, d.pod(victim))).To(gomega.Succeed())
 	d.Expect(testbed.DeleteByHand(d.ctx, d.claim(victim))).To(gomega.Succeed())
 	d.await("the victim has left the Service", func() { d.Expect(d.serviceAddresses()).To(gomega.HaveLen(2)) })
-	d.loseSecrets(resource.CASecretName(d.name, resource.ClientPlane), resource.OperatorClientName(d.name))
+	d.loseSecrets(identity.CASecretName(d.name, identity.ClientPlane), identity.OperatorClientName(d.name))
 	d.scaleOperator(2)
 
 	d.awaitNotReady("CertificateRefused", "delete Pod "+victim+", set replicas to 0")
@@ -64,13 +65,13 @@ func TestCrashingVersionIsRolledBackAfterThePeerCAIsLost(t *testing.T) {
 	var victim string
 	w.await("a member crashes", func() {
 		for _, p := range w.pods() {
-			if etcd := resource.EtcdStatus(&p); etcd != nil && etcd.RestartCount > 0 {
+			if etcd := memberpod.EtcdStatus(&p); etcd != nil && etcd.RestartCount > 0 {
 				victim = p.Name
 			}
 		}
 		w.Expect(victim).NotTo(gomega.BeEmpty())
 	})
-	w.loseSecrets(resource.CASecretName(w.name, resource.PeerPlane), resource.LeafName(victim, resource.PeerPlane))
+	w.loseSecrets(identity.CASecretName(w.name, identity.PeerPlane), identity.LeafName(victim, identity.PeerPlane))
 	w.awaitRolledBack(v1alpha2.FailureCrashing) // the new CA comes first, so another member may try the version again
 	w.awaitAcks(w.load, 20)
 	w.stopAndVerify(w.load)
@@ -102,12 +103,12 @@ func TestDeletedEtcdMembersReturnWhilePeerTLSChanges(t *testing.T) {
 	w.await("TLS is off", func() { w.Expect(w.get().Status.TLS).To(gomega.BeNil()) })
 	w.awaitAdopted(before, w.loseMembersWith(3, func() { w.change(peerTLS) }))
 	w.awaitTLSStages(v1alpha2.TLSPlain, v1alpha2.TLSSecured)
-	w.awaitAdopted(before, w.loseMembersWith(2, func() { w.loseSecrets(resource.CASecretName(w.name, resource.PeerPlane)) }))
+	w.awaitAdopted(before, w.loseMembersWith(2, func() { w.loseSecrets(identity.CASecretName(w.name, identity.PeerPlane)) }))
 	w.awaitAdopted(before, w.loseMembersWith(3, func() {
 		w.change(noTLS)
-		w.loseSecrets(resource.CASecretName(w.name, resource.PeerPlane))
+		w.loseSecrets(identity.CASecretName(w.name, identity.PeerPlane))
 		for _, m := range w.members() {
-			w.loseSecrets(resource.LeafName(m.Name, resource.PeerPlane))
+			w.loseSecrets(identity.LeafName(m.Name, identity.PeerPlane))
 		}
 	}))
 	w.await("TLS is off", func() { w.Expect(w.get().Status.TLS).To(gomega.BeNil()) })

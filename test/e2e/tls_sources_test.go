@@ -15,7 +15,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
@@ -74,8 +76,8 @@ func TestCertificateSourcesChangeUnderLoad(t *testing.T) {
 	})
 	w.awaitServed(p)
 	w.awaitTLSStages(v1alpha2.TLSMutual, v1alpha2.TLSSecured)
-	for _, plane := range []resource.Plane{resource.ClientPlane, resource.PeerPlane} {
-		former := &corev1.Secret{Namespace: w.namespace, Name: resource.CASecretName(w.name, plane)}
+	for _, plane := range []identity.Plane{identity.ClientPlane, identity.PeerPlane} {
+		former := &corev1.Secret{Namespace: w.namespace, Name: identity.CASecretName(w.name, plane)}
 		w.await("the Secret of the previous CA is deleted", func() {
 			w.Expect(apierrors.IsNotFound(testbed.Get(w.ctx, client.ObjectKeyFromObject(former), former))).To(gomega.BeTrue())
 		})
@@ -109,9 +111,9 @@ func TestTLSChangedDuringAPauseIsAppliedAfterResuming(t *testing.T) {
 			wanted = v1alpha2.TLSSecured
 		}
 		w.await("TLS for peers is "+string(wanted), func() {
-			w.Expect(resource.StageOf(w.get(), resource.PeerPlane)).To(gomega.Equal(wanted))
+			w.Expect(intent.StageOf(w.get(), identity.PeerPlane)).To(gomega.Equal(wanted))
 			for _, p := range w.pods() {
-				w.Expect(resource.RequiresTLSFromPeers(&p)).To(gomega.Equal(wanted == v1alpha2.TLSSecured))
+				w.Expect(memberpod.RequiresTLSFromPeers(&p)).To(gomega.Equal(wanted == v1alpha2.TLSSecured))
 			}
 		})
 		w.awaitReady(3)

@@ -19,7 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
@@ -105,7 +106,7 @@ func (c *cluster) tlsConfig() *tls.Config {
 		MinVersion: tls.VersionTLS12,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			var secret corev1.Secret
-			key := client.ObjectKey{Namespace: c.namespace, Name: resource.OperatorClientName(c.name)}
+			key := client.ObjectKey{Namespace: c.namespace, Name: identity.OperatorClientName(c.name)}
 			if err := testbed.Get(c.ctx, key, &secret); err != nil {
 				return nil, err
 			}
@@ -123,7 +124,7 @@ func (c *cluster) verifyServer(state tls.ConnectionState) error {
 		return err
 	}
 	var trust corev1.ConfigMap
-	name := resource.TrustName(c.name, resource.ClientPlane, resource.BundleOf(&o, resource.ClientPlane))
+	name := identity.TrustName(c.name, identity.ClientPlane, intent.BundleOf(&o, identity.ClientPlane))
 	if err := testbed.Get(c.ctx, client.ObjectKey{Namespace: c.namespace, Name: name}, &trust); err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // TestOneLoginOutlastsRestartsAndReplacements uses etcd's JSON API with a client that never logs in again by itself.
@@ -24,7 +24,7 @@ func TestOneLoginOutlastsRestartsAndReplacements(t *testing.T) {
 	c := newClusterWithAuth(t, encryptedOnly, authenticated, func(o *v1alpha2.EtcdCluster) {
 		o.Spec.Auth.SignedTokens = &v1alpha2.SignedTokens{}
 	})
-	key := &corev1.Secret{Namespace: c.namespace, Name: resource.TokenKeyName(c.awaitReady(3))}
+	key := &corev1.Secret{Namespace: c.namespace, Name: intent.TokenKeyName(c.awaitReady(3))}
 	token, before := c.logInOverHTTP(), c.podUIDs()
 
 	c.Expect(testbed.Delete(c.ctx, key)).To(gomega.Succeed())

@@ -8,7 +8,8 @@ import (
 	"github.com/onsi/gomega"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // TestTLSIsTurnedOnAndOffUnderLoad enables and disables TLS for clients and peers without interrupting clients, in the steps that
@@ -83,8 +84,8 @@ func (w *busyCluster) awaitTLSStages(client, peer v1alpha2.TLSStage) {
 	w.t.Helper()
 	w.await("TLS for clients is "+string(client)+", for peers "+string(peer), func() {
 		o := w.get()
-		w.Expect(resource.StageOf(o, resource.ClientPlane)).To(gomega.Equal(client))
-		w.Expect(resource.StageOf(o, resource.PeerPlane)).To(gomega.Equal(peer))
+		w.Expect(intent.StageOf(o, identity.ClientPlane)).To(gomega.Equal(client))
+		w.Expect(intent.StageOf(o, identity.PeerPlane)).To(gomega.Equal(peer))
 		if o.Spec.TLS != nil {
 			w.Expect(condition(o, v1alpha2.ConditionTLSReady)).To(gomega.HavePrefix("True"))
 		}

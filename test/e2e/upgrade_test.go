@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 func TestMinorVersionIsUpgraded(t *testing.T) {
@@ -68,7 +68,7 @@ func (w *busyCluster) changeVersion(version string) {
 	size := int(w.get().Status.ReadyMembers)
 	from, stopped, began := w.get().Status.Version, w.watchStopped(), time.Now()
 	w.load.Journal.TakeGap()
-	w.change(func(o *v1alpha2.EtcdCluster) { resource.RequestVersion(o, version) })
+	w.change(func(o *v1alpha2.EtcdCluster) { intent.RequestVersion(o, version) })
 	w.awaitVersion(version, size)
 	w.t.Logf("etcd %s to %s with %d members: %.1f s, longest gap %d ms", from, version, size, time.Since(began).Seconds(),
 		w.load.Journal.TakeGap().Took.Milliseconds())

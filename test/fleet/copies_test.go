@@ -25,9 +25,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 var (
@@ -77,9 +77,9 @@ func (w *world) identity(n int, uid types.UID) (texts []string) {
 	key := w.key(n)
 	var ids []uint64
 	for ordinal := range int64(replicas) {
-		name := resource.MemberName(key.Name, uid, ordinal+1)
-		url := resource.PeerURL(name, key.Name, key.Namespace, true)
-		ids = append(ids, etcd.InitialMemberID(resource.ClusterToken(key.Namespace, key.Name, uid), url))
+		name := identity.MemberName(key.Name, uid, ordinal+1)
+		url := identity.PeerURL(name, key.Name, key.Namespace, true)
+		ids = append(ids, etcd.InitialMemberID(identity.ClusterToken(key.Namespace, key.Name, uid), url))
 		texts = append(texts, name, observe.FormatID(ids[ordinal]))
 	}
 	return append(texts, key.Name, string(uid), observe.FormatID(etcdfake.ClusterID(ids...)))

@@ -17,7 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // podStep is the time between the steps of a Pod: bound, running, ready.
@@ -68,14 +69,14 @@ func startKubelet(w *world, config *rest.Config) *kubelet {
 // advance takes the next step for a Pod.
 func (k *kubelet) advance(ctx context.Context, key client.ObjectKey) (ready bool, err error) {
 	pod := &corev1.Pod{}
-	if err := k.pods.Get(ctx, key, pod); err != nil || resource.IsGated(pod) {
+	if err := k.pods.Get(ctx, key, pod); err != nil || memberpod.IsGated(pod) {
 		return false, err
 	}
 	if pod.Spec.NodeName == "" {
 		return false, k.bind(ctx, pod)
 	}
 	m, err := k.world.members.ensure(pod)
-	before := resource.EtcdStatus(pod)
+	before := memberpod.EtcdStatus(pod)
 	if err != nil || before != nil && before.Ready { // a copy is ready from the start
 		return true, err
 	}
@@ -88,7 +89,7 @@ func (k *kubelet) advance(ctx context.Context, key client.ObjectKey) (ready bool
 
 func (k *kubelet) bind(ctx context.Context, pod *corev1.Pod) error {
 	kube, claim := k.world.kube, &corev1.PersistentVolumeClaim{}
-	if err := kube.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: resource.PVCName(pod.Name)}, claim); err != nil {
+	if err := kube.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: identity.PVCName(pod.Name)}, claim); err != nil {
 		return err
 	}
 	claim.Spec.VolumeName = "pvc-" + string(claim.UID)

@@ -26,7 +26,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 const rootPassword = "simulated"
@@ -62,9 +62,9 @@ func serveMembers(w *world) *members {
 	options := []grpc.ServerOption{
 		grpc.UnaryInterceptor(all.route), grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second}),
 	}
-	for port, secret := range map[int]string{resource.ClientPort: "-server-tls", resource.PeerPort: "-peer-tls"} {
+	for port, secret := range map[int]string{identity.ClientPort: "-server-tls", identity.PeerPort: "-peer-tls"} {
 		own := slices.Clone(options)
-		if w.has("tls") || port == resource.PeerPort {
+		if w.has("tls") || port == identity.PeerPort {
 			own = append(own, grpc.Creds(credentials.NewTLS(&tls.Config{
 				ClientAuth: tls.RequestClientCert, GetCertificate: all.certificateFrom(secret),
 			})))
@@ -85,7 +85,7 @@ func serveMembers(w *world) *members {
 
 func (all *members) certificateFrom(suffix string) func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-		pod, _ := resource.PodOfHost(hello.ServerName)
+		pod, _ := identity.PodOfHost(hello.ServerName)
 		key, secret := client.ObjectKey{Namespace: pod.Namespace, Name: pod.Name + suffix}, &corev1.Secret{}
 		if data, known := all.secrets.Load(key.Name); known {
 			secret.Data = data.(map[string][]byte)

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // serveMetrics gives each member the page of a real etcd: that of the API server. Only the lines about peers are added, and change.
@@ -26,7 +26,7 @@ func (all *members) serveMetrics() {
 	if lines < 1000 {
 		w.Fatalf("the API server's etcd has only %d lines of metrics: %s", lines, answer.Status)
 	}
-	listener, err := net.Listen("tcp", fmt.Sprintf("%s:%d", w.ip, resource.MetricsPort))
+	listener, err := net.Listen("tcp", fmt.Sprintf("%s:%d", w.ip, identity.MetricsPort))
 	w.must(err)
 	server := &http.Server{Handler: http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) { all.answerMetrics(out, r, page) })}
 	go func() { _ = server.Serve(listener) }()

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdtest"
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // startupCheckFailed is the exit code of a startup check if etcd does not start.
@@ -54,7 +55,7 @@ func checkSpec(t *testing.T, program string, spec v1alpha2.EtcdClusterSpec) (cod
 	c.Name, c.Namespace = "db", "prod"
 	pod := resource.StartupCheck(c, resource.StartupCheckIntent{})
 	container := pod.Spec.Containers[0]
-	here := strings.NewReplacer("/usr/local/bin/etcd", etcdProgram(t, spec.Version), resource.DataDir, t.TempDir(),
+	here := strings.NewReplacer("/usr/local/bin/etcd", etcdProgram(t, spec.Version), storage.DataDir, t.TempDir(),
 		"127.0.0.1:2379", etcdtest.FreeAddress(t), "127.0.0.1:2380", etcdtest.FreeAddress(t))
 	args := container.Command[1:]
 	for _, arg := range container.Args {

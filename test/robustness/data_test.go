@@ -16,14 +16,14 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // claimOf returns the PVC of a member as last seen.
 func (k *kubelet) claimOf(member string) *corev1.PersistentVolumeClaim {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.claims[resource.PVCName(member)]
+	return k.claims[identity.PVCName(member)]
 }
 
 // wipe empties the volume at dir. Like most functions in this file, it damages the data of a member that is not running.

@@ -18,6 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -130,7 +132,7 @@ func (k *kubelet) podSeen(pod *corev1.Pod, gone bool) {
 // completeStartupCheck lets every startup check succeed. The faults are only for members.
 func (k *kubelet) completeStartupCheck(pod *corev1.Pod) {
 	end := corev1.ContainerStatus{
-		Name: resource.StartupCheckContainer, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}},
+		Name: memberpod.StartupCheckContainer, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}},
 	}
 	status := map[string]any{"phase": corev1.PodSucceeded, "containerStatuses": []corev1.ContainerStatus{end}}
 	o := &corev1.Pod{Namespace: pod.Namespace, Name: pod.Name}
@@ -347,7 +349,7 @@ func (k *kubelet) inUse(claim string) bool {
 // deleteOwnedPods deletes the Pods of a deleted owner, as the garbage collector does.
 func (k *kubelet) deleteOwnedPods(owner types.UID) {
 	for _, r := range k.all() {
-		if pod := r.currentPod(); resource.ControlledBy(pod, owner) && pod.DeletionTimestamp == nil {
+		if pod := r.currentPod(); identity.ControlledBy(pod, owner) && pod.DeletionTimestamp == nil {
 			_ = k.w.h.kube.Delete(k.w.ctx, pod, client.Preconditions{UID: &pod.UID})
 		}
 	}

@@ -18,6 +18,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 	"github.com/cozystack/etcd-operator/test/features"
@@ -57,7 +59,7 @@ func dropPackets(hooks, condition string) ailment {
 	for hook := range strings.FieldsSeq(hooks) {
 		rules += fmt.Sprintf("add chain inet fault %[1]s { type filter hook %[1]s priority 0; }\n", hook)
 		for _, port := range []string{"sport", "dport"} {
-			rules += fmt.Sprintf("add rule inet fault %s tcp %s %d %s drop\n", hook, port, resource.PeerPort, condition)
+			rules += fmt.Sprintf("add rule inet fault %s tcp %s %d %s drop\n", hook, port, identity.PeerPort, condition)
 		}
 	}
 	return func(r *podRunner) error {
@@ -207,7 +209,7 @@ func slowFollower(s *faultRun, r *podRunner) error {
 	ctx, cure := context.WithCancel(s.ctx)
 	defer cure()
 	before := r.process()
-	wouldBackOff := resource.EtcdStatus(r.currentPod()).RestartCount > 0 // after earlier faults, the restart waits for ten minutes
+	wouldBackOff := memberpod.EtcdStatus(r.currentPod()).RestartCount > 0 // after earlier faults, the restart waits for ten minutes
 	err := s.harmNode(r, slowDisk(ctx))
 	if err == nil {
 		err = s.world.await(func(context.Context) error {

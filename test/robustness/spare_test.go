@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
@@ -29,7 +29,7 @@ func spareFaults() []fault {
 func (r *podRunner) isSpare() bool {
 	w := r.k.w
 	m := &v1alpha2.EtcdMember{}
-	return w.h.cache.Get(w.ctx, client.ObjectKey{Namespace: w.ns, Name: r.name}, m) == nil && resource.IsSpare(m)
+	return w.h.cache.Get(w.ctx, client.ObjectKey{Namespace: w.ns, Name: r.name}, m) == nil && intent.IsSpare(m)
 }
 
 // withoutSpare returns the Pods of the members that vote, or are about to.

@@ -9,7 +9,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 func describeAccess(s *v1alpha2.EtcdClusterSpec) string {
@@ -40,8 +41,8 @@ func (h *history) isSettled() bool {
 		is := meta.FindStatusCondition(c.Status.Conditions, condition)
 		return is == nil && !wanted || is != nil && is.Status == metav1.ConditionTrue && is.ObservedGeneration == c.Generation
 	}
-	hasClientTLS, _ := resource.WantsTLS(c, resource.ClientPlane)
-	hasTLS := hasClientTLS || resource.PeerTLSOf(c) != nil
+	hasClientTLS, _ := intent.WantsTLS(c, identity.ClientPlane)
+	hasTLS := hasClientTLS || intent.PeerTLSOf(c) != nil
 	return h.isRecovered() && h.tls.isIdle() && h.countServing() == len(h.stayingVoters()) &&
 		isTrue(v1alpha2.ConditionTLSReady, hasTLS) && isTrue(v1alpha2.ConditionAuthReady, c.Spec.Auth != nil)
 }
@@ -53,7 +54,7 @@ func (h *history) verifyAccess() {
 	auth := c.Spec.Auth != nil && c.Spec.Auth.Enabled
 	for _, m := range h.tls.members {
 		for _, plane := range planes {
-			wanted, mutual := resource.WantsTLS(c, plane)
+			wanted, mutual := intent.WantsTLS(c, plane)
 			if _, secured := m.presented[plane]; secured != wanted || (m.trusted[plane].Len() > 0) != (wanted && mutual) {
 				h.t.Errorf("%s uses TLS for the %s plane: %t, and trusts %d CAs", m.name, plane, secured, m.trusted[plane].Len())
 			}
@@ -62,7 +63,7 @@ func (h *history) verifyAccess() {
 			continue // it serves no reads
 		}
 		h.checkLogin(m, "", "", auth)
-		h.checkLogin(m, resource.RootUser, "wrong", auth)
+		h.checkLogin(m, intent.RootUser, "wrong", auth)
 		for _, user := range []string{"app", "shop"} {
 			h.checkLogin(m, user, h.user.passwords[user], auth && !declaresUser(c.Spec.Auth, user))
 		}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 func (h *history) changeTLS(*v1alpha2.EtcdMember) {
@@ -54,18 +54,18 @@ func (h *history) deleteUserSecret(*v1alpha2.EtcdMember) {
 // deleteOperatorSecret deletes one of the Secrets that the operator creates.
 func (h *history) deleteOperatorSecret(*v1alpha2.EtcdMember) {
 	names := []string{
-		resource.CASecretName(demo.Name, resource.ClientPlane), resource.CASecretName(demo.Name, resource.PeerPlane),
-		resource.OperatorClientName(demo.Name),
+		identity.CASecretName(demo.Name, identity.ClientPlane), identity.CASecretName(demo.Name, identity.PeerPlane),
+		identity.OperatorClientName(demo.Name),
 	}
 	for _, m := range h.members() {
-		names = append(names, resource.LeafName(m.Name, resource.ClientPlane), resource.LeafName(m.Name, resource.PeerPlane))
+		names = append(names, identity.LeafName(m.Name, identity.ClientPlane), identity.LeafName(m.Name, identity.PeerPlane))
 	}
 	h.loseSecret(oneOf(h.rng, names...))
 }
 
 // loseSecret spares the CAs of members in memory. They cannot restart to trust a new one, so a person has to restore the Secret.
 func (h *history) loseSecret(name string) {
-	if h.inMemory && slices.ContainsFunc(planes, func(p resource.Plane) bool { return name == resource.CASecretName(demo.Name, p) }) {
+	if h.inMemory && slices.ContainsFunc(planes, func(p identity.Plane) bool { return name == identity.CASecretName(demo.Name, p) }) {
 		return
 	}
 	h.logf("Secret %s is deleted; it existed: %t", name, h.secret(name) != nil)
@@ -91,7 +91,7 @@ func hasOwnCertificate(tls *v1alpha2.EtcdClusterTLS) bool {
 }
 
 func (h *history) rotateCA(*v1alpha2.EtcdMember) {
-	h.loseSecret(resource.CASecretName(demo.Name, oneOf(h.rng, planes...)))
+	h.loseSecret(identity.CASecretName(demo.Name, oneOf(h.rng, planes...)))
 }
 
 func (h *history) rotateKey(*v1alpha2.EtcdMember) {

@@ -14,13 +14,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
 func TestVotersLoseTheirEtcdMembersWhileTLSChanges(t *testing.T) {
-	loseCA := func(p resource.Plane) func(*randomHistory) {
-		return func(r *randomHistory) { r.loseSecret(resource.CASecretName(demo.Name, p)) }
+	loseCA := func(p identity.Plane) func(*randomHistory) {
+		return func(r *randomHistory) { r.loseSecret(identity.CASecretName(demo.Name, p)) }
 	}
 	askFor := func(tls *v1alpha2.EtcdClusterTLS) func(*randomHistory) {
 		return func(r *randomHistory) { r.changeSpec(accessOf(clusterSpec{TLS: tls})) }
@@ -29,8 +29,8 @@ func TestVotersLoseTheirEtcdMembersWhileTLSChanges(t *testing.T) {
 		before *v1alpha2.EtcdClusterTLS
 		change func(*randomHistory)
 	}{
-		"peer CA":   {ownCAs, loseCA(resource.PeerPlane)},
-		"client CA": {ownCAs, loseCA(resource.ClientPlane)},
+		"peer CA":   {ownCAs, loseCA(identity.PeerPlane)},
+		"client CA": {ownCAs, loseCA(identity.ClientPlane)},
 		"user's CA": {theirCAs, func(r *randomHistory) { r.replaceCA(nil) }},
 		"TLS on":    {nil, askFor(ownCAs)},
 		"TLS off":   {ownCAs, askFor(nil)},
@@ -67,8 +67,8 @@ func TestVotersLoseTheirEtcdMembersAndSecrets(t *testing.T) {
 			urls := r.deleteEtcdMembers(3)
 			r.loseCertificatesOf(urls)
 			if c.withCAs {
-				r.loseSecret(resource.CASecretName(demo.Name, resource.ClientPlane))
-				r.loseSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
+				r.loseSecret(identity.CASecretName(demo.Name, identity.ClientPlane))
+				r.loseSecret(identity.CASecretName(demo.Name, identity.PeerPlane))
 			}
 			r.requireLateReturnAt(urls)
 			r.awaitSpec()
@@ -96,7 +96,7 @@ func TestClientTLSEndsWithoutCertificates(t *testing.T) {
 	r := newHistoryWith(t, features.Set{features.TLS}, clusterSpec{TLS: &v1alpha2.EtcdClusterTLS{Client: theirCAs.Client}})
 	r.changeSpec(accessOf(clusterSpec{}))
 	for _, m := range r.members() {
-		r.loseSecret(resource.LeafName(m.Name, resource.ClientPlane))
+		r.loseSecret(identity.LeafName(m.Name, identity.ClientPlane))
 		r.deletePodOf(&m)
 	}
 	r.waitFor("TLS is off", func() bool {
@@ -139,7 +139,7 @@ func TestSelfSignedVotersWaitForNoCA(t *testing.T) {
 func (h *history) loseCertificatesOf(urls map[string]string) {
 	for member := range urls {
 		for _, plane := range planes {
-			h.loseSecret(resource.LeafName(member, plane))
+			h.loseSecret(identity.LeafName(member, plane))
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/diagnose"
 	"github.com/cozystack/etcd-operator/internal/controller/schedule"
 	"github.com/cozystack/etcd-operator/internal/doctor"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // TestAdviceEndsItsFinding gives each finding as much time to end without its advice as with it.
@@ -43,7 +43,7 @@ func TestAdviceEndsItsFinding(t *testing.T) {
 					t.Errorf("after %q, doctor finds %s: %s", a.finding.Remediation, check, f.Evidence)
 				}
 			}
-			if cluster := a.cluster(); !resource.IsStandby(cluster) && !resource.IsJoining(cluster) {
+			if cluster := a.cluster(); !intent.IsStandby(cluster) && !intent.IsJoining(cluster) {
 				a.expectWithin(time.Minute, "the members follow the spec", a.ready)
 				a.verify()
 			}

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -86,7 +87,7 @@ func (a *archive) endJob(job *batchv1.Job, pod *corev1.Pod) {
 // hasOwner reports whether the EtcdSnapshot of a Job still exists.
 func (a *archive) hasOwner(job *batchv1.Job) bool {
 	for _, s := range a.listSnapshots() {
-		if resource.ControlledBy(job, s.UID) {
+		if identity.ControlledBy(job, s.UID) {
 			return true
 		}
 	}

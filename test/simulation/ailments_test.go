@@ -10,8 +10,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // ailment is a lasting fault under which a member runs on.
@@ -57,7 +57,7 @@ type harmfulClient struct {
 
 func (k *kubelet) connectClient(pod *corev1.Pod) {
 	a := k.client.causes
-	if limit := resource.CPULimit(pod); limit > 0 {
+	if limit := memberpod.CPULimit(pod); limit > 0 {
 		a.BusyCores = min(a.BusyCores, limit)
 	}
 	k.client.to, k.client.pod = k.find(pod.UID), pod

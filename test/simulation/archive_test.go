@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -66,7 +66,7 @@ func (a *archive) createCluster() {
 	c.Status.ClusterID = fmt.Sprintf("c%d", a.clusterCount)
 	a.must(a.store.Status().Update(ctx, c))
 	m := &v1alpha2.EtcdMember{
-		Namespace: namespace, Name: fmt.Sprintf("demo-%d", a.clusterCount), Labels: resource.Labels(demo.Name, c.UID, "member"),
+		Namespace: namespace, Name: fmt.Sprintf("demo-%d", a.clusterCount), Labels: identity.Labels(demo.Name, c.UID, "member"),
 		Spec: v1alpha2.EtcdMemberSpec{ClusterName: demo.Name},
 	}
 	a.must(a.store.Create(ctx, m))

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // attachment connects a volume to one node.
@@ -43,7 +43,7 @@ func hasEnded(pod *corev1.Pod) bool {
 // protects reports whether a Pod keeps a deleted PVC from disappearing. In Kubernetes, each Pod with a node does, even after its end.
 func (w *world) protects(pod *corev1.Pod, claim string) bool {
 	if w.storage.kind == idealStorage {
-		return resource.PVCName(pod.Name) == claim || slices.Contains(claimsOf(pod), claim)
+		return identity.PVCName(pod.Name) == claim || slices.Contains(claimsOf(pod), claim)
 	}
 	return pod.Spec.NodeName != "" && slices.Contains(claimsOf(pod), claim)
 }

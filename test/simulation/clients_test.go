@@ -8,14 +8,14 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/quorum"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // votersByService returns the Pods of the voters that the client Service selects, and those of the others.
 func (w *world) votersByService() (selected, leftOut []*corev1.Pod) {
 	services := stored[*corev1.Service](w)
-	at := slices.IndexFunc(services, func(s *corev1.Service) bool { return s.Name == resource.ClientServiceName(demo.Name) })
+	at := slices.IndexFunc(services, func(s *corev1.Service) bool { return s.Name == identity.ClientServiceName(demo.Name) })
 	if at < 0 {
 		return nil, nil
 	}

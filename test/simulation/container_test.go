@@ -8,14 +8,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/internal/launcher"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // restartsContainer ends a container on request, or at its memory limit during a defragmentation. It reports whether the container is
 // down for that.
 func (k *kubelet) restartsContainer(ctx context.Context, pod *corev1.Pod) bool {
-	p, status := k.find(pod.UID), resource.EtcdStatus(pod)
+	p, status := k.find(pod.UID), memberpod.EtcdStatus(pod)
 	if p == nil || status == nil {
 		end := timedExit(pod)
 		return end != nil && k.w.clock.Since(end.FinishedAt.Time) < backOff(status.RestartCount, end)
@@ -23,7 +23,7 @@ func (k *kubelet) restartsContainer(ctx context.Context, pod *corev1.Pod) bool {
 	now := metav1.NewTime(k.w.clock.Now())
 	end := &corev1.ContainerStateTerminated{StartedAt: metav1.NewTime(p.Started()), FinishedAt: now}
 	limit := pod.Spec.Containers[0].Resources.Limits.Memory().Value()
-	deadline, isWithdrawn := resource.ContainerRestartRequest(pod)
+	deadline, isWithdrawn := memberpod.ContainerRestartRequest(pod)
 	switch {
 	case limit > 0 && limit < k.defragNeeds && p.IsDefragmenting():
 		end.ExitCode, end.Reason = killed, "OOMKilled"
@@ -41,7 +41,7 @@ func (k *kubelet) restartsContainer(ctx context.Context, pod *corev1.Pod) bool {
 
 // timedExit returns the exit that restartsContainer has caused, while the container is down.
 func timedExit(pod *corev1.Pod) *corev1.ContainerStateTerminated {
-	if status := resource.EtcdStatus(pod); status != nil && status.State.Terminated != nil && !status.State.Terminated.FinishedAt.IsZero() {
+	if status := memberpod.EtcdStatus(pod); status != nil && status.State.Terminated != nil && !status.State.Terminated.FinishedAt.IsZero() {
 		return status.State.Terminated
 	}
 	return nil
@@ -61,7 +61,7 @@ func (w *world) countRestarts() (pods, containers int) {
 		pods += int(m.Spec.Start)
 	}
 	for _, pod := range stored[*corev1.Pod](w) {
-		if status := resource.EtcdStatus(pod); status != nil {
+		if status := memberpod.EtcdStatus(pod); status != nil {
 			containers += int(status.RestartCount)
 		}
 	}

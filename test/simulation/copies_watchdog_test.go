@@ -7,9 +7,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // The two invariants for copies of the data, checked against what the fakes really store.
@@ -17,7 +18,7 @@ import (
 // checkNewestCopy requires that a PVC that is deleted without a quorum has no acknowledged write that every other copy lacks.
 func (d *watchdog) checkNewestCopy(w *world, deleted *corev1.PersistentVolumeClaim) {
 	d.t.Helper()
-	keys, isDamaged := w.etcd.KeysOn(string(directoryOn(string(deleted.UID), resource.DirectoryOf(deleted))))
+	keys, isDamaged := w.etcd.KeysOn(string(directoryOn(string(deleted.UID), storage.DirectoryOf(deleted))))
 	keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(w.writer.acked, key) })
 	hasAll := func(data string) bool {
 		others, _ := w.etcd.KeysOn(data)
@@ -32,7 +33,7 @@ func (d *watchdog) checkNewestCopy(w *world, deleted *corev1.PersistentVolumeCla
 func (w *world) copiesExcept(claim *corev1.PersistentVolumeClaim) (all []string) {
 	for _, other := range stored[*corev1.PersistentVolumeClaim](w) {
 		if other.UID != claim.UID && other.DeletionTimestamp == nil {
-			all = append(all, string(other.UID), string(directoryOn(string(other.UID), resource.DirectoryOf(other))))
+			all = append(all, string(other.UID), string(directoryOn(string(other.UID), storage.DirectoryOf(other))))
 		}
 	}
 	for _, s := range stored[*v1alpha2.EtcdSnapshot](w) {
@@ -54,7 +55,7 @@ func (d *watchdog) checkNewVoters(w *world, list etcd.MemberList, status *v1alph
 		}
 		m, damage := list.Members[at], p.Damage()
 		if r := status.Recovery; d.provenWrong[damage] && !d.knownVoters[m.ID] {
-			if r == nil || !resource.HasDataSource(r.Request) || len(r.Request.Volumes) > 1 {
+			if r == nil || !intent.HasDataSource(r.Request) || len(r.Request.Volumes) > 1 {
 				d.t.Fatalf("%s votes with data that is known to be wrong", m.Name)
 			}
 			delete(d.provenWrong, damage)

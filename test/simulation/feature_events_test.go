@@ -11,7 +11,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // cutPower stops the node of m for up to a minute. Meanwhile, the node of the spare may stop too.
@@ -66,10 +67,10 @@ func (r *randomHistory) growDatabase(*v1alpha2.EtcdMember) {
 	most := int64(1500 << 20)
 	for _, m := range r.members() {
 		pod := r.findPod(m.Name)
-		if pod == nil || resource.IsInheritedPod(pod) {
+		if pod == nil || memberpod.IsInheritedPod(pod) {
 			return
 		}
-		most = min(most, resource.QuotaOfPod(pod))
+		most = min(most, memberpod.QuotaOfPod(pod))
 	}
 	r.database = max(r.database, most/100*oneOf[int64](r.rng, 60, 85, 95))
 	r.logf("the database has %d MiB", r.database>>20)
@@ -89,7 +90,7 @@ func (r *randomHistory) fillDatabase(*v1alpha2.EtcdMember) {
 	}
 	r.logf("the databases are full")
 	for _, p := range r.kubelet.processes {
-		p.SetDBSize(resource.QuotaOfPod(r.podByUID(p.pod)), 1<<20)
+		p.SetDBSize(memberpod.QuotaOfPod(r.podByUID(p.pod)), 1<<20)
 	}
 	_ = r.kubelet.processes[0].RaiseAlarm(etcd.AlarmNoSpace) // without a leader, there is no alarm
 }
@@ -142,7 +143,7 @@ func (r *randomHistory) drain(m *v1alpha2.EtcdMember) {
 // loseNode destroys a node that has only m, and adds another one to its zone.
 func (r *randomHistory) loseNode(m *v1alpha2.EtcdMember) {
 	pod := r.findPod(m.Name)
-	if pod == nil || !r.keepsData(m.Name) || !r.canLoseData(m.Name) || resource.ActiveRecovery(r.cluster()) != nil {
+	if pod == nil || !r.keepsData(m.Name) || !r.canLoseData(m.Name) || intent.ActiveRecovery(r.cluster()) != nil {
 		return
 	}
 	node := r.nodeNamed(pod.Spec.NodeName)
@@ -156,7 +157,7 @@ func (r *randomHistory) loseNode(m *v1alpha2.EtcdMember) {
 
 // loseQuorum destroys the data of so many voters that no quorum is left. It hits m last, which may lag behind.
 func (r *randomHistory) loseQuorum(m *v1alpha2.EtcdMember) {
-	if !r.isWhole() || !r.hasSnapshot() || resource.ActiveRecovery(r.cluster()) != nil || r.cluster().Spec.Recovery != nil {
+	if !r.isWhole() || !r.hasSnapshot() || intent.ActiveRecovery(r.cluster()) != nil || r.cluster().Spec.Recovery != nil {
 		return
 	}
 	if r.rng.IntN(3) > 0 {

@@ -9,7 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // setFirstRoot does the work of the init container that turns authentication on. It returns false while that lacks its password.
@@ -45,7 +46,7 @@ func newWithAuth(t *testing.T, seed uint64, create func(*world)) *history {
 		s.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{
 			Auto: &v1alpha2.ClientAutoTLS{ClientAuthentication: v1alpha2.ClientAuthenticationNone},
 		}}
-		s.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: secretRef(resource.RootUser)}
+		s.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: secretRef(intent.RootUser)}
 	})
 	h.syncCache()
 	return h
@@ -103,7 +104,7 @@ func TestAuthenticationMayChangeWhileAClusterForms(t *testing.T) {
 	changes := map[string]func(*history){
 		"removed":      func(h *history) { h.change(func(s *v1alpha2.EtcdClusterSpec) { s.Auth, s.TLS = nil, nil }) },
 		"new password": func(h *history) { h.user.setPassword("root") },
-		"lost Secret":  func(h *history) { h.user.deleteSecret(resource.OperatorRootName(demo.Name)) },
+		"lost Secret":  func(h *history) { h.user.deleteSecret(identity.OperatorRootName(demo.Name)) },
 	}
 	for moment, reached := range moments {
 		for name, change := range changes {

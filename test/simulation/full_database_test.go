@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 func (w *world) fillDatabases(inUse int64) {
@@ -65,7 +65,7 @@ func TestAFullMemberWithALongLogRestartsOnceAndIsDefragmented(t *testing.T) {
 func TestHistoryIsDroppedEarlyWhileTheClusterStaysReady(t *testing.T) {
 	w := newWorld(t, 1)
 	runningRecorded(w)
-	quota := resource.QuotaOfPod((&history{world: w}).findPod(w.members()[0].Name))
+	quota := memberpod.QuotaOfPod((&history{world: w}).findPod(w.members()[0].Name))
 	use := func(percent int64, isDone func(*v1alpha2.HistoryCompaction) bool) {
 		for _, p := range w.kubelet.processes {
 			p.SetDBSize(quota/100*percent, quota/100*percent)

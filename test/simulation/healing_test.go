@@ -15,7 +15,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // randomMember returns any member, including the leader.
@@ -29,9 +30,9 @@ func (w *world) randomMember() *v1alpha2.EtcdMember {
 func (w *world) claimNameOf(member string) string {
 	m := &v1alpha2.EtcdMember{}
 	if w.store.Get(context.Background(), types.NamespacedName{Namespace: namespace, Name: member}, m) != nil {
-		return resource.PVCName(member)
+		return identity.PVCName(member)
 	}
-	return resource.PVCNameOf(m)
+	return identity.PVCNameOf(m)
 }
 
 func (w *world) claimOf(member string) *corev1.PersistentVolumeClaim {
@@ -94,7 +95,7 @@ func (w *world) verifyVolumes() {
 	w.must(w.store.List(context.Background(), &claims))
 	used := 0
 	for i := range claims.Items {
-		if !resource.IsSetAside(&claims.Items[i]) {
+		if !storage.IsSetAside(&claims.Items[i]) {
 			used++
 		}
 	}

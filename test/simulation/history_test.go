@@ -17,7 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // history is a simulated cluster in which random events happen. No event alone may lose an acknowledged write: a member loses its data only
@@ -150,7 +151,7 @@ func (h *history) keepsData(m string) bool {
 // 0.5 at once, so the Pod may stop at any time.
 func (h *history) isBeingDeleted(m string) bool {
 	return slices.ContainsFunc(h.members(), func(o v1alpha2.EtcdMember) bool {
-		return o.Name == m && resource.HasPendingLegacyFinalizer(&o) && !resource.IsInherited(&o) && !resource.AwaitsRemoval(&o)
+		return o.Name == m && identity.HasPendingLegacyFinalizer(&o) && !identity.IsInherited(&o) && !intent.AwaitsRemoval(&o)
 	})
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 func (h *history) stopOutsider(*v1alpha2.EtcdMember) {
@@ -66,7 +66,7 @@ func (h *history) hasEndedJoin() bool {
 			}
 		}
 	}
-	if resource.HasJoined(h.cluster()) {
+	if intent.HasJoined(h.cluster()) {
 		return h.ready()
 	}
 	return h.followJoin()

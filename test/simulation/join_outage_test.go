@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // loseQuorumOutside stops all outside members, and removes spec.join as soon as the API would allow that.
@@ -50,7 +50,7 @@ func (w *world) recoverWithForce() {
 	w.t.Helper()
 	token := w.cluster().Status.QuorumLoss.Token
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Recovery = &v1alpha2.RecoverySpec{Token: token, Force: true} })
-	w.waitFor("the cluster recovers", func() bool { return isRecovered(w) && resource.HasJoined(w.cluster()) })
+	w.waitFor("the cluster recovers", func() bool { return isRecovered(w) && intent.HasJoined(w.cluster()) })
 	w.verify()
 }
 
@@ -69,7 +69,7 @@ func TestJoinGoesOnAfterTheOutsideMembersReturn(t *testing.T) {
 			w.startOutside()
 			w.waitFor("the status names the way on", func() bool { return strings.Contains(w.message(), "spec.join was removed: set it again") })
 			w.runTurns(100)
-			if list, _ := w.memberList(); resource.HasJoined(w.cluster()) || !slices.ContainsFunc(list.Members, isOutsider) {
+			if list, _ := w.memberList(); intent.HasJoined(w.cluster()) || !slices.ContainsFunc(list.Members, isOutsider) {
 				t.Fatal(w.describe())
 			}
 			w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Join = removed })

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // joinScenario goes from one stage to another one. Afterwards etcd lists the given members.
@@ -194,7 +194,7 @@ func TestJoinWorksWithEachKindOfAccess(t *testing.T) {
 				}
 				return e.isSettled()
 			})
-			if resource.IsSecure(e.members()[0].Spec.PeerURL) != (tc.outside.peerScheme != "") || !slices.Equal(members, e.identities()) {
+			if identity.IsSecure(e.members()[0].Spec.PeerURL) != (tc.outside.peerScheme != "") || !slices.Equal(members, e.identities()) {
 				t.Error(e.describe())
 			}
 			e.verifySides(0, 3, 0)

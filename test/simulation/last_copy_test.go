@@ -8,7 +8,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // preparedBesideSnapshot returns a prepared recovery, and the member whose data it has copied. An older snapshot exists.
@@ -17,7 +21,7 @@ func preparedBesideSnapshot(t *testing.T, disks storageKind) (w *world, survivor
 	w.saveAndChange("older", func(*v1alpha2.EtcdSnapshotStatus) {})
 	w.runTurns(200)
 	survivor = w.prepare()
-	return w, survivor, resource.PVCName(resource.SuccessorName(w.cluster()))
+	return w, survivor, identity.PVCName(intent.SuccessorName(w.cluster()))
 }
 
 func (w *world) request(r v1alpha2.RecoverySpec) {
@@ -33,7 +37,7 @@ func TestLastCopyOutlivesHarmlessEvents(t *testing.T) {
 			w.setNodeReady(pod.Spec.NodeName, corev1.ConditionTrue)
 		},
 		"a restart of its container": func(w *world, pod *corev1.Pod) {
-			resource.EtcdStatus(pod).State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}}
+			memberpod.EtcdStatus(pod).State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}}
 			w.must(w.store.Status().Update(w.t.Context(), pod))
 		},
 		"the deletion of its Pod": func(w *world, pod *corev1.Pod) { w.deletePod(pod.Name) },
@@ -49,7 +53,7 @@ func TestLastCopyOutlivesHarmlessEvents(t *testing.T) {
 		"a cancelled request": func(w *world, pod *corev1.Pod) {
 			w.request(v1alpha2.RecoverySpec{SnapshotRef: &corev1.LocalObjectReference{Name: "older"}})
 			w.waitFor("the request has a successor", func() bool {
-				return resource.ActiveRecovery(w.cluster()) != nil && resource.SuccessorName(w.cluster()) != pod.Name
+				return intent.ActiveRecovery(w.cluster()) != nil && intent.SuccessorName(w.cluster()) != pod.Name
 			})
 			w.change(func(s *clusterSpec) { s.Recovery.Cancel = true })
 			w.awaitPhase(v1alpha2.RecoveryFailed)
@@ -58,15 +62,15 @@ func TestLastCopyOutlivesHarmlessEvents(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w, survivor, pvc := preparedBesideSnapshot(t, networkDisks)
-			pod := w.podOf(resource.SuccessorName(w.cluster()))
+			pod := w.podOf(intent.SuccessorName(w.cluster()))
 			w.loseVolumeOf(survivor)
-			w.deletePod(resource.PreviewPodName(w.cluster(), resource.PVCName(survivor)))
+			w.deletePod(resource.PreviewPodName(w.cluster(), identity.PVCName(survivor)))
 			event(w, pod) // before the operator has seen the loss
 			w.runFor(3 * time.Minute)
 			if offered := w.status().QuorumLoss.Data; offered.Name != pvc || offered.WrittenAt == nil {
 				t.Fatalf("the status offers %+v, want %s", offered, pvc)
 			}
-			if claim := w.claimNamed(pvc); !resource.IsRetainedVolume(claim) {
+			if claim := w.claimNamed(pvc); !storage.IsRetainedVolume(claim) {
 				t.Errorf("%s would be deleted with the cluster: %+v", pvc, claim.ObjectMeta)
 			}
 			w.insistOnRecovery()
@@ -78,7 +82,7 @@ func TestLastCopyOutlivesHarmlessEvents(t *testing.T) {
 func TestPreparedCopyOutlivesItsCluster(t *testing.T) {
 	w, _, pvc := preparedBesideSnapshot(t, networkDisks)
 	w.runTurns(20)
-	if claim := w.claimNamed(pvc); !resource.IsRetainedVolume(claim) || resource.ClusterNameOf(claim) != demo.Name {
+	if claim := w.claimNamed(pvc); !storage.IsRetainedVolume(claim) || storage.ClusterNameOf(claim) != demo.Name {
 		t.Errorf("%s would be deleted with the cluster: %+v", pvc, claim.ObjectMeta)
 	}
 	w.insistOnRecovery()
@@ -97,7 +101,7 @@ func TestRecoveryThatLosesItsSourceDoesNotAdviseOlderData(t *testing.T) {
 	w.acceptLoss()
 	w.awaitPhase(v1alpha2.RecoveryChecking)
 	w.loseVolumeOf(survivor)
-	w.waitFor("the request ends", func() bool { return resource.ActiveRecovery(w.cluster()) == nil })
+	w.waitFor("the request ends", func() bool { return intent.ActiveRecovery(w.cluster()) == nil })
 	if message := w.status().Recovery.Message; strings.Contains(message, "--from older") {
 		t.Errorf("the status says: %s", message)
 	}
@@ -117,7 +121,7 @@ func TestRestoreOfOlderDataKeepsTheLastCopyAsPreviousData(t *testing.T) {
 	w.loseOriginal(survivor)
 	w.request(v1alpha2.RecoverySpec{SnapshotRef: &corev1.LocalObjectReference{Name: "older"}})
 	w.awaitPhase(v1alpha2.RecoveryComplete)
-	if names, _ := resource.PreviousData(w.claims()); len(names) != 1 || names[0] != pvc {
+	if names, _ := storage.PreviousData(w.claims()); len(names) != 1 || names[0] != pvc {
 		t.Errorf("the previous data is on %v, want %s", names, pvc)
 	}
 }
@@ -133,7 +137,7 @@ func TestLastCopyOutlivesARequestForAnotherClustersSnapshot(t *testing.T) {
 	w.loseOriginal(w.prepare())
 	w.request(v1alpha2.RecoverySpec{SnapshotRef: &corev1.LocalObjectReference{Name: "foreign"}})
 	w.waitFor("the request has a Pod", func() bool {
-		r := resource.ActiveRecovery(w.cluster())
+		r := intent.ActiveRecovery(w.cluster())
 		return r != nil && r.Successor != nil && r.Successor.Grant != nil && !r.Successor.Speculative
 	})
 	w.change(func(s *clusterSpec) { s.Recovery.Cancel = true })
@@ -144,10 +148,10 @@ func TestLastCopyOutlivesARequestForAnotherClustersSnapshot(t *testing.T) {
 func TestLastCopyWithoutARecordOutlivesItsPod(t *testing.T) {
 	w, survivor, pvc := preparedBesideSnapshot(t, networkDisks)
 	w.loseVolumeOf(survivor)
-	w.deletePod(resource.PreviewPodName(w.cluster(), resource.PVCName(survivor)))
-	w.deletePod(resource.SuccessorName(w.cluster()))
+	w.deletePod(resource.PreviewPodName(w.cluster(), identity.PVCName(survivor)))
+	w.deletePod(intent.SuccessorName(w.cluster()))
 	claim := w.claimNamed(pvc)
-	resource.SetDataRecord(claim, resource.DataRecord{})
+	storage.SetDataRecord(claim, storage.DataRecord{})
 	w.must(w.store.Update(t.Context(), claim))
 	w.syncCache()
 	w.runFor(3 * time.Minute)
@@ -167,12 +171,12 @@ func TestCopyOfAnotherClustersSnapshotIsNeverOffered(t *testing.T) {
 			w.loseVolumeOf(voters[1].Name)
 			w.loseVolumeOf(voters[2].Name)
 			pvc := func() *corev1.PersistentVolumeClaim {
-				return w.claimNamed(resource.PVCName(resource.SuccessorName(w.cluster())))
+				return w.claimNamed(identity.PVCName(intent.SuccessorName(w.cluster())))
 			}
-			w.waitFor("a successor", func() bool { return resource.HasSpeculativeSuccessor(w.cluster()) && (pvc() != nil) == hasVolume })
+			w.waitFor("a successor", func() bool { return intent.HasSpeculativeSuccessor(w.cluster()) && (pvc() != nil) == hasVolume })
 			w.request(v1alpha2.RecoverySpec{SnapshotRef: &corev1.LocalObjectReference{Name: "foreign"}})
-			w.waitFor("its Pod is recorded", func() bool { return resource.SuccessorOf(w.cluster()).Grant != nil })
-			if record := resource.DataRecordOf(pvc()); record.IsRestored() {
+			w.waitFor("its Pod is recorded", func() bool { return intent.SuccessorOf(w.cluster()).Grant != nil })
+			if record := storage.DataRecordOf(pvc()); record.IsRestored() {
 				t.Errorf("the PVC counts as a copy of the cluster's data: %+v", record)
 			}
 		})

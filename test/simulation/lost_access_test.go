@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
@@ -26,8 +26,8 @@ func TestOperatorRegainsAccessToReplaceALostVoter(t *testing.T) {
 				r := newRandomHistory(t, 1, features.Set{features.New, features.TLS, with})
 				r.begin(features.New, 3, nil)
 				r.within(time.Minute, never)
-				r.loseSecret(resource.CASecretName(demo.Name, resource.ClientPlane))
-				r.loseSecret(resource.OperatorClientName(demo.Name))
+				r.loseSecret(identity.CASecretName(demo.Name, identity.ClientPlane))
+				r.loseSecret(identity.OperatorClientName(demo.Name))
 				lose(r.history, r.memberNamed(r.follower()))
 				r.within(time.Minute, never)
 				r.checkRepair(repairBound)
@@ -44,11 +44,11 @@ func TestCrashingMemberIsRolledBackWithoutItsCertificateAndCA(t *testing.T) {
 	r.crashVersion(nil)
 	r.expectWithin(repairBound, "a member crashes", func() bool { return r.countAtVersion(crashingVersion) == 1 })
 	r.runTurns(20)
-	r.loseSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
+	r.loseSecret(identity.CASecretName(demo.Name, identity.PeerPlane))
 	r.runTurns(60)
 	for name, serves := range r.servingVoters() {
 		if !serves {
-			r.loseSecret(resource.LeafName(name, resource.PeerPlane))
+			r.loseSecret(identity.LeafName(name, identity.PeerPlane))
 		}
 	}
 	r.checkRepair(repairBound)

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // A user deletes the CA of the peers, and some turns later the certificate of a member. The new certificate is from a new CA, which the
@@ -20,9 +20,9 @@ func TestMemberGetsANewCertificateWhileTheCAChanges(t *testing.T) {
 				t.Parallel()
 				w := newWorld(t, uint64(turns))
 				u := w.createWithTLS(&v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}})
-				u.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
+				u.deleteSecret(identity.CASecretName(demo.Name, identity.PeerPlane))
 				w.runTurns(turns)
-				u.deleteSecret(resource.LeafName(w.members()[member].Name, resource.PeerPlane))
+				u.deleteSecret(identity.LeafName(w.members()[member].Name, identity.PeerPlane))
 				w.runTurns(30)
 				w.waitFor("all members use TLS again", w.readyWithTLS)
 				w.verify()
@@ -59,9 +59,9 @@ func TestLostCertificatesDoNotSpreadABrokenVersion(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, uint64(seed))
 			u := w.createWithTLS(&v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}})
-			u.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
+			u.deleteSecret(identity.CASecretName(demo.Name, identity.PeerPlane))
 			for _, m := range w.members() {
-				u.deleteSecret(resource.LeafName(m.Name, resource.PeerPlane))
+				u.deleteSecret(identity.LeafName(m.Name, identity.PeerPlane))
 			}
 			w.kubelet.crashingVersion = "3.6.17"
 			w.setVersion("3.6.17")
@@ -84,7 +84,7 @@ func TestMemberJoinsWhileADeletedCAIsReplaced(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, uint64(turns))
 			u := w.createWithTLS(&v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}})
-			u.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
+			u.deleteSecret(identity.CASecretName(demo.Name, identity.PeerPlane))
 			w.runTurns(turns)
 			w.scale(4)
 			w.waitFor("all members use TLS again", w.readyWithTLS)
@@ -101,9 +101,9 @@ func TestTLSIsTurnedOffWithoutTheCertificateOfTheOperator(t *testing.T) {
 			w := newWorld(t, uint64(turns))
 			u := w.createWithTLS(&v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}})
 			w.change(func(s *v1alpha2.EtcdClusterSpec) { s.TLS = noTLS() })
-			u.deleteSecret(resource.CASecretName(demo.Name, resource.ClientPlane))
+			u.deleteSecret(identity.CASecretName(demo.Name, identity.ClientPlane))
 			w.runTurns(turns)
-			u.deleteSecret(resource.OperatorClientName(demo.Name))
+			u.deleteSecret(identity.OperatorClientName(demo.Name))
 			w.waitFor("no member uses TLS", func() bool { return w.ready() && w.cluster().Status.TLS == nil })
 			w.verify()
 		})
@@ -138,7 +138,7 @@ func TestLostMemberIsReplacedAlthoughTheCAWentWithPeerTLS(t *testing.T) {
 	x.startThree(autoTLS)
 	x.loseVolumeOf(x.follower())
 	x.change(func(s *clusterSpec) { s.TLS.Peer, s.TLS.PlaintextPeers = nil, true })
-	x.user.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
+	x.user.deleteSecret(identity.CASecretName(demo.Name, identity.PeerPlane))
 	x.expectWithin(repairBound, "TLS is off among three members", func() bool {
 		return x.ready() && x.threeServe() && x.status().TLS.Peer == nil
 	})

@@ -8,7 +8,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // The settings change again while the Pod of a new member in memory still has its scheduling gate. That Pod can never restart. So the
@@ -59,7 +60,7 @@ func TestSettingsThatNeverRanInMemoryAreRolledBack(t *testing.T) {
 	w.kubelet.crashingVersion = "3.6.17"
 	w.setVersion("3.6.17")
 	m := &w.members()[0]
-	resource.UpdateForRestart(w.cluster(), m, m.Spec.PeerURL, false)
+	intent.UpdateForRestart(w.cluster(), m, m.Spec.PeerURL, false)
 	w.must(w.store.Update(t.Context(), m))
 	w.syncCache()
 	w.waitFor("the rollout has failed", func() bool { return w.reason() == "RolloutFailed" })
@@ -76,10 +77,10 @@ func TestMembersInMemoryServeWithoutTheirSecrets(t *testing.T) {
 		s.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}
 	})
 	w.waitFor("all members use TLS", w.readyWithTLS)
-	u, ca := newUser(w), w.secret(resource.CASecretName(demo.Name, resource.PeerPlane))
+	u, ca := newUser(w), w.secret(identity.CASecretName(demo.Name, identity.PeerPlane))
 	u.deleteSecret(ca.Name)
 	for _, m := range w.members() {
-		u.deleteSecret(resource.LeafName(m.Name, resource.PeerPlane))
+		u.deleteSecret(identity.LeafName(m.Name, identity.PeerPlane))
 	}
 	for range 200 {
 		if w.turn(); w.countServing() < 3 {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // drainLocalDisk cordons the node of the leader, and evicts its Pod as soon as the PDB allows that. It reports whether it did.
@@ -33,7 +33,7 @@ func TestDrainWaitsForAMoveOnlyIfThatCanSucceed(t *testing.T) {
 		"each node has a member": {func(*world) {}, true},
 		"no disk on the empty node": {func(w *world) {
 			w.addNode("node-d", "zone-a")
-			w.withhold(resource.PVCName(resource.MemberName(demo.Name, w.cluster().UID, w.status().LastOrdinal+1)))
+			w.withhold(identity.PVCName(identity.MemberName(demo.Name, w.cluster().UID, w.status().LastOrdinal+1)))
 		}, true},
 		"moves are forbidden": {func(w *world) {
 			w.addNode("node-d", "zone-a")

@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // enableDefaultPolicy is for tests that run the controller "network".
@@ -117,7 +117,7 @@ func TestTheDefaultPolicyOutlivesTheStatus(t *testing.T) {
 	w.loseStatus()
 	w.waitFor("the cluster is ready", w.ready)
 	w.runFor(2 * progress.IdleDelay)
-	if resource.ExposesWithoutAuthentication(w.cluster()) {
+	if intent.ExposesWithoutAuthentication(w.cluster()) {
 		t.Error("a copy of the cluster would admit everyone")
 	}
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.ExposeWithoutAuthentication = true })

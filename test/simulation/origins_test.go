@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
@@ -123,7 +123,7 @@ func (r *randomHistory) promote() {
 	c := r.cluster()
 	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationPromote, request)
 	if request == v1alpha2.PromoteForce && r.set.Has(features.Auth) { // the primary has no users
-		metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationOverwriteAccess, resource.OverwriteRequest(c, v1alpha2.OverwriteAll))
+		metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationOverwriteAccess, intent.OverwriteRequest(c, v1alpha2.OverwriteAll))
 	}
 	r.must(r.store.Update(r.t.Context(), c))
 }
@@ -161,7 +161,7 @@ func (r *randomHistory) beginJoined(disturb func([]event)) bool {
 	}
 	r.expectWithin(stormBound, "the join ends", r.hasEndedJoin)
 	list, _ := r.memberList()
-	if !resource.HasJoined(r.cluster()) {
+	if !intent.HasJoined(r.cluster()) {
 		r.verifySides(len(list.Members), 0, 0)
 		return false
 	}

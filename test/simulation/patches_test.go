@@ -14,7 +14,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 const oldPatch = "3.6.14"
@@ -47,7 +48,7 @@ func reachCrashingPatch(w *world) {
 func isPatched(w *world) bool { return isSettledAt(newPatch)(w) && w.patches().Target == "" }
 
 func isPatchGivenUp(w *world) bool {
-	return resource.HasFailedPatch(w.cluster()) && w.patches().Target == "" && isSettledAt(oldPatch)(w)
+	return intent.HasFailedPatch(w.cluster()) && w.patches().Target == "" && isSettledAt(oldPatch)(w)
 }
 
 func (w *world) awaitPatch(done func(*world) bool) {
@@ -58,7 +59,7 @@ func (w *world) awaitPatch(done func(*world) bool) {
 // expectUntouched fails if a member restarts after the event, or if the cluster does not come to rest with this version.
 func (w *world) expectUntouched(version string, event func(*world)) {
 	w.t.Helper()
-	pods := slices.DeleteFunc(w.livePods(), func(p corev1.Pod) bool { return p.Spec.Containers[0].Name != resource.EtcdContainer })
+	pods := slices.DeleteFunc(w.livePods(), func(p corev1.Pod) bool { return p.Spec.Containers[0].Name != memberpod.EtcdContainer })
 	event(w)
 	w.linger(time.Minute)
 	w.awaitPatch(isSettledAt(version))
@@ -156,7 +157,7 @@ func TestRolledBackPatchIsNotRetriedAndBlocksNothing(t *testing.T) {
 			w.awaitPatch(func(w *world) bool { return isPatchGivenUp(w) && len(w.status().Template.ImagePullSecrets) == 1 })
 			w.listImages("etcd:v3.6.99")
 			reachPatchRun(w)
-			w.awaitPatch(func(w *world) bool { return isSettledAt("3.6.99")(w) && !resource.HasFailedPatch(w.cluster()) })
+			w.awaitPatch(func(w *world) bool { return isSettledAt("3.6.99")(w) && !intent.HasFailedPatch(w.cluster()) })
 			w.verify()
 		})
 	}
@@ -239,7 +240,7 @@ func TestRollbackDefersAQueuedPatchElsewhere(t *testing.T) {
 			second.waitFor("the patch is queued", func() bool { return second.reason() == "AwaitingTurn" })
 			try(first)
 			reachCrashingPatch(first)
-			first.waitFor("the rollback begins", func() bool { return resource.FailedRollout(first.cluster()) != nil })
+			first.waitFor("the rollback begins", func() bool { return intent.FailedRollout(first.cluster()) != nil })
 			first.runTurns(200)
 			second.clock.SetTime(first.clock.Now())
 			second.expectUntouched(oldPatch, func(w *world) { w.limitRollouts(false) })
@@ -276,7 +277,7 @@ func TestBadEditDuringAPatchIsNotBlamedOnIt(t *testing.T) {
 	first.kubelet.lacksMemory = func(pod *corev1.Pod) bool {
 		return pod.Spec.Containers[0].Resources.Limits.Memory().String() == "333Mi"
 	}
-	first.waitFor("the rollback begins", func() bool { return resource.FailedRollout(first.cluster()) != nil })
+	first.waitFor("the rollback begins", func() bool { return intent.FailedRollout(first.cluster()) != nil })
 	second.clock.SetTime(first.clock.Now().Add(20 * time.Minute))
 	second.runTurns(50)
 	second.expectPatchMessage("updating")

@@ -13,7 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
@@ -62,7 +64,7 @@ func (x *mixed) requirePeers(secured bool) {
 		usual()
 		for _, m := range x.members() {
 			for _, pod := range stored[*corev1.Pod](x.world) {
-				if pod.Name == m.Name && resource.AcceptsAnyPeer(pod) == secured {
+				if pod.Name == m.Name && memberpod.AcceptsAnyPeer(pod) == secured {
 					x.t.Fatalf("%s accepts any peer: %t", pod.Name, secured)
 				}
 			}
@@ -152,7 +154,7 @@ func TestRemovingTLSPeerKeepsTLS(t *testing.T) {
 	x.requirePeers(true)
 	x.change(removePeer)
 	x.awaitSteadyState()
-	if x.secret(resource.CASecretName(demo.Name, resource.PeerPlane)) == nil || !x.readyWithTLS() {
+	if x.secret(identity.CASecretName(demo.Name, identity.PeerPlane)) == nil || !x.readyWithTLS() {
 		t.Errorf("the operator's CA has not replaced the user's: %+v", x.status().TLS.Peer)
 	}
 }
@@ -161,7 +163,7 @@ func TestSwitchOffOfAnOlderOperatorFinishes(t *testing.T) {
 	t.Parallel()
 	x := newPeerWorld(t, 1, nil)
 	x.change(func(s *clusterSpec) { s.TLS = noTLS() })
-	x.waitFor("the switch-off has begun", func() bool { return resource.StageOf(x.cluster(), resource.PeerPlane) == v1alpha2.TLSPrepared })
+	x.waitFor("the switch-off has begun", func() bool { return intent.StageOf(x.cluster(), identity.PeerPlane) == v1alpha2.TLSPrepared })
 	x.forgetPeerDefault()
 	x.expectWithin(repairBound, "TLS is off", func() bool { return x.ready() && x.status().TLS == nil })
 	x.verify()

@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
@@ -55,7 +55,7 @@ func (a *admin) measure(ctx context.Context, port etcd.Target) (etcd.Measurement
 	puts := a.writesPerSecond * int64(a.clock.Since(sample.Started).Seconds())
 	return etcd.Measurements{
 		Started: sample.Started, Clock: a.clock.Now(), History: mvcc.Revision - mvcc.CompactRevision,
-		Puts: puts, PutBytes: puts << 10, RaftSnapshots: puts / resource.LogLimitsOf(a.podOf(member)).OnVolume,
+		Puts: puts, PutBytes: puts << 10, RaftSnapshots: puts / memberpod.LogLimitsOf(a.podOf(member)).OnVolume,
 	}, err
 }
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/quorum"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // The four properties know no feature. They are checked while faults and open changes last, from processes, Pods and nodes:
@@ -121,7 +121,7 @@ func (r *randomHistory) checkRepair(bound time.Duration) {
 // isRecoveringIntoOlderMinor reports whether a recovery needs a correct spec: the last known good settings would undo the downgrade.
 func (r *randomHistory) isRecoveringIntoOlderMinor() bool {
 	c := stored[*v1alpha2.EtcdCluster](r.world)[0]
-	if resource.ActiveRecovery(c) == nil || c.Status.Template == nil {
+	if intent.ActiveRecovery(c) == nil || c.Status.Template == nil {
 		return false
 	}
 	desired, _ := etcdversion.Parse(c.Spec.Version)

@@ -11,9 +11,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func (x *mixed) expectWithin(limit time.Duration, what string, done func() bool) {
@@ -62,11 +63,11 @@ func TestMembersGetMemoryWhateverElseIsOpen(t *testing.T) {
 			x.startThree(autoscaled)
 			open(x)
 			x.runTurns(60)
-			hadFailed := resource.FailedRollout(x.cluster()) != nil
+			hadFailed := intent.FailedRollout(x.cluster()) != nil
 			x.runOutOfMemory(3)
 			x.sizes.recommend("InPlaceOrRecreate", "1Gi")
 			x.expectWithin(3*time.Minute, "all members serve", x.threeServe)
-			if hasFailed := resource.FailedRollout(x.cluster()) != nil; hasFailed != hadFailed {
+			if hasFailed := intent.FailedRollout(x.cluster()) != nil; hasFailed != hadFailed {
 				t.Errorf("the other change counts as failed: %t: %s", hasFailed, x.summary())
 			}
 		})
@@ -95,7 +96,7 @@ func TestChangeOfTheCAGoesOnAfterALackOfMemory(t *testing.T) {
 	x := newSequence(t, networkDisks)
 	x.allowTLS()
 	x.startThree(autoscaled, autoTLS)
-	x.user.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
+	x.user.deleteSecret(identity.CASecretName(demo.Name, identity.PeerPlane))
 	x.runTurns(15)
 	x.runOutOfMemory(1)
 	x.sizes.recommend("InPlaceOrRecreate", "1Gi")

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
@@ -65,7 +66,7 @@ func TestOperatorKeepsACertificateThatTheSuccessorAccepts(t *testing.T) {
 	r.begin(features.New, 2, nil)
 	r.restorePresent(nil)
 	release := r.holdForming()
-	r.user.deleteSecret(resource.CASecretName(demo.Name, resource.ClientPlane))
+	r.user.deleteSecret(identity.CASecretName(demo.Name, identity.ClientPlane))
 	r.within(time.Minute, never)
 	release()
 	r.awaitSpec()
@@ -75,8 +76,8 @@ func TestOperatorKeepsACertificateThatTheSuccessorAccepts(t *testing.T) {
 func (x *mixed) requirePeerCertificates() {
 	x.t.Helper()
 	for _, m := range x.members() {
-		_, isPrepared := resource.MemberTrust(&m, resource.PeerPlane)
-		if !isPrepared && resource.StageOf(x.cluster(), resource.PeerPlane) == v1alpha2.TLSSecured {
+		_, isPrepared := intent.MemberTrust(&m, identity.PeerPlane)
+		if !isPrepared && intent.StageOf(x.cluster(), identity.PeerPlane) == v1alpha2.TLSSecured {
 			x.t.Errorf("new members listen with TLS, but %s has no certificate for peers", m.Name)
 		}
 	}
@@ -108,7 +109,7 @@ func (x *mixed) holdReplacing() (release func()) {
 // holdForming keeps a recovery in that phase: a quota refuses the EtcdMember of the successor.
 func (x *mixed) holdForming() (release func()) {
 	x.awaitPhase(v1alpha2.RecoveryReplacing)
-	release = x.refuseMembers(resource.SuccessorName(x.cluster()))
+	release = x.refuseMembers(intent.SuccessorName(x.cluster()))
 	x.awaitPhase(v1alpha2.RecoveryForming)
 	return release
 }
@@ -116,7 +117,7 @@ func (x *mixed) holdForming() (release func()) {
 // Until the last member has restarted, members need certificates, although the spec no longer names a source for them.
 func TestDeletedCAIsReplacedWhileTLSIsTurnedOff(t *testing.T) {
 	for name, needCertificate := range map[string]func(*randomHistory){
-		"running member": func(r *randomHistory) { r.loseSecret(resource.LeafName(r.follower(), resource.PeerPlane)) },
+		"running member": func(r *randomHistory) { r.loseSecret(identity.LeafName(r.follower(), identity.PeerPlane)) },
 		"successor": func(r *randomHistory) {
 			acked := slices.Clone(r.writer.acked)
 			r.loseQuorumBehind(r.follower())
@@ -128,7 +129,7 @@ func TestDeletedCAIsReplacedWhileTLSIsTurnedOff(t *testing.T) {
 			t.Parallel()
 			r := newHistoryWith(t, features.Set{features.TLS}, clusterSpec{TLS: ownCAs})
 			r.changeSpec(accessOf(clusterSpec{TLS: &v1alpha2.EtcdClusterTLS{Client: theirCAs.Client}}))
-			r.loseSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
+			r.loseSecret(identity.CASecretName(demo.Name, identity.PeerPlane))
 			needCertificate(r)
 			r.awaitSpec()
 		})

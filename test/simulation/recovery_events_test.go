@@ -7,7 +7,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // requestSnapshot creates an EtcdSnapshot, and a file share for it.
@@ -25,7 +28,7 @@ func (w *world) requestSnapshot(name string) *v1alpha2.EtcdSnapshot {
 func (w *world) acceptLoss() bool {
 	c := w.cluster()
 	loss := c.Status.QuorumLoss
-	if loss == nil || !loss.Permanent || loss.Data == nil || resource.ActiveRecovery(c) != nil {
+	if loss == nil || !loss.Permanent || loss.Data == nil || intent.ActiveRecovery(c) != nil {
 		return false
 	}
 	if c.Spec.Recovery == nil || c.Spec.Recovery.Token != loss.Token {
@@ -35,8 +38,8 @@ func (w *world) acceptLoss() bool {
 }
 
 func (h *history) requestRestore(r v1alpha2.RecoverySpec) {
-	if resource.HasDataSource(r) {
-		r.Token = resource.RecoveryToken(resource.RestoreToken, h.cluster().UID, h.clock.Now().Unix())
+	if intent.HasDataSource(r) {
+		r.Token = intent.RecoveryToken(intent.RestoreToken, h.cluster().UID, h.clock.Now().Unix())
 		h.logf("a restore is requested: volumes %v, snapshot %v", r.Volumes, r.SnapshotRef)
 		h.change(func(s *v1alpha2.EtcdClusterSpec) { s.Recovery = &r })
 	}
@@ -46,14 +49,14 @@ func (h *history) restorePresent(*v1alpha2.EtcdMember) {
 	var r v1alpha2.RecoverySpec
 	for _, m := range h.members() {
 		if m.Status.IsVoter && !h.inMemory {
-			r.Volumes = append(r.Volumes, resource.PVCNameOf(&m))
+			r.Volumes = append(r.Volumes, identity.PVCNameOf(&m))
 		}
 	}
 	h.requestRestore(r)
 }
 
 func (h *history) restorePrevious(*v1alpha2.EtcdMember) {
-	names, _ := resource.PreviousData(h.claims())
+	names, _ := storage.PreviousData(h.claims())
 	h.requestRestore(v1alpha2.RecoverySpec{Volumes: names})
 }
 
@@ -69,7 +72,7 @@ func (h *history) withdraw(*v1alpha2.EtcdMember) {
 // deletePodOfRecovery spares a successor in memory after the point of no return: it may have the only copy of the data.
 func (h *history) deletePodOfRecovery(*v1alpha2.EtcdMember) {
 	pods := slices.DeleteFunc(h.livePods(), func(p corev1.Pod) bool { return !resource.IsRecoveryPod(&p) })
-	if r := h.cluster().Status.Recovery; len(pods) == 0 || h.inMemory && r != nil && resource.IsIrreversible(r) {
+	if r := h.cluster().Status.Recovery; len(pods) == 0 || h.inMemory && r != nil && intent.IsIrreversible(r) {
 		return
 	}
 	pod := &pods[h.rng.IntN(len(pods))]

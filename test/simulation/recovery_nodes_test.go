@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // TestRestoreOutlivesTheNodeOfItsSuccessor switches that node off in each phase. A node that may still run a member has to be deleted, and
@@ -21,7 +23,7 @@ func TestRestoreOutlivesTheNodeOfItsSuccessor(t *testing.T) {
 			going.waitFor("an EtcdMember exists", func() bool { return len(going.members()) > 0 })
 			t.Run(string(phase)+" on "+string(kind), func(t *testing.T) {
 				w := going.fork(t, fault{kind: noFault})
-				node := w.podOf(resource.SuccessorName(w.cluster())).Spec.NodeName
+				node := w.podOf(intent.SuccessorName(w.cluster())).Spec.NodeName
 				w.powerOff(node)
 				w.addNode("spare", "zone-a")
 				if !w.servesWithin(15*time.Minute) && !strings.Contains(w.message(), "delete the node") {
@@ -44,7 +46,7 @@ func TestRestoreGoesOnWhenTheNodeOfItsFirstMemberIsDeclaredOff(t *testing.T) {
 			restoreInPlace(w)
 			w.awaitPhase(v1alpha2.RecoveryForming)
 			w.waitFor("an EtcdMember exists", func() bool { return len(w.members()) > 0 })
-			node := w.podOf(resource.SuccessorName(w.cluster())).Spec.NodeName
+			node := w.podOf(intent.SuccessorName(w.cluster())).Spec.NodeName
 			w.powerOff(node)
 			w.addNode("spare", "zone-a")
 			if w.servesWithin(10*time.Minute) || !strings.Contains(w.message(), "--node-off "+node) {
@@ -63,18 +65,18 @@ func TestRestoreThatLosesItsSourceGoesOnWithTheOtherVolumes(t *testing.T) {
 	w := runningOn(t, localDisks)
 	nodes := map[string]string{}
 	for _, m := range w.members() {
-		nodes[resource.PVCNameOf(&m)] = w.podOf(m.Name).Spec.NodeName
+		nodes[identity.PVCNameOf(&m)] = w.podOf(m.Name).Spec.NodeName
 	}
 	restoreInPlace(w)
 	w.awaitPhase(v1alpha2.RecoveryReplacing)
-	w.deletePod(resource.SuccessorName(w.cluster()))
+	w.deletePod(intent.SuccessorName(w.cluster()))
 	w.destroyNodes(nodes[w.cluster().Status.Recovery.Data.Name])
 	w.addNode("spare", "zone-a")
 	if w.servesWithin(10*time.Minute) || !strings.Contains(w.message(), "--from previous --force") || !observe.AwaitsOtherData(w.cluster()) {
 		t.Fatalf("the cluster says: %s", w.message())
 	}
 	h := &history{world: w}
-	names, _ := resource.PreviousData(w.claims())
+	names, _ := storage.PreviousData(w.claims())
 	h.requestRestore(v1alpha2.RecoverySpec{Volumes: names, Force: true})
 	h.awaitRecovery()
 }
@@ -82,7 +84,7 @@ func TestRestoreThatLosesItsSourceGoesOnWithTheOtherVolumes(t *testing.T) {
 // servesWithin reports whether the recovery has ended, and members serve, before this time has passed.
 func (w *world) servesWithin(limit time.Duration) bool {
 	for end := w.clock.Now().Add(limit); w.clock.Now().Before(end); w.clock.Step(time.Minute) {
-		if w.runTurns(30); resource.ActiveRecovery(w.cluster()) == nil && w.countServing() > 0 {
+		if w.runTurns(30); intent.ActiveRecovery(w.cluster()) == nil && w.countServing() > 0 {
 			return true
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -88,22 +89,22 @@ func (k *kubelet) runForRecovery(ctx context.Context, pod *corev1.Pod) {
 // runContainer returns how a container ends, or nil while it runs.
 func (k *kubelet) runContainer(pod *corev1.Pod, name string) *corev1.ContainerStateTerminated {
 	switch {
-	case name == resource.SenderContainer, name == resource.EtcdContainer: // etcd starts once the Pod is a member's
+	case name == resource.SenderContainer, name == memberpod.EtcdContainer: // etcd starts once the Pod is a member's
 		return nil
 	case resource.IsInspectionPod(pod):
 		return k.inspect(k.dataOfAgent(pod))
 	case resource.IsCleanupPod(pod):
 		k.sweep(k.dataOfAgent(pod))
-	case name == resource.SettingsContainer:
+	case name == memberpod.SettingsContainer:
 		if versionOf(pod) == k.crashingVersion || parseArgs(pod)["auto-compaction-retention"] == invalidRetention {
 			return &corev1.ContainerStateTerminated{ExitCode: 45, Message: `{"reason":"RehearsalFailed","message":"etcd does not start"}`}
 		}
-	case name == resource.DataContainer:
+	case name == memberpod.DataContainer:
 		volume, wanted := dataOf(pod)
 		k.w.must(k.w.etcd.Restore(scratchOf(pod), etcdArgs(pod)))
 		k.markers[volume] = wanted
 	default:
-		return k.fetch(pod, name == resource.FetchContainer)
+		return k.fetch(pod, name == memberpod.FetchContainer)
 	}
 	return &corev1.ContainerStateTerminated{}
 }

@@ -12,11 +12,15 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/cluster"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
-func (w *world) preparation() v1alpha2.RecoveryPreparation { return resource.PreparationOf(w.status()) }
+func (w *world) preparation() v1alpha2.RecoveryPreparation { return intent.PreparationOf(w.status()) }
 
 func isPrepared(w *world) bool { return w.preparation().State == v1alpha2.PreparationComplete }
 
@@ -29,7 +33,7 @@ func (w *world) awaitPreparation(state v1alpha2.PreparationState) {
 func (w *world) verifyPreparedRecovery() {
 	w.t.Helper()
 	w.awaitPreparation(v1alpha2.PreparationComplete)
-	prepared := resource.SuccessorName(w.cluster())
+	prepared := intent.SuccessorName(w.cluster())
 	w.acceptLoss()
 	w.waitFor("the cluster is recovered", func() bool { return isRecovered(w) })
 	if got := w.status().InitialMembers[0]; got != prepared {
@@ -39,8 +43,8 @@ func (w *world) verifyPreparedRecovery() {
 }
 
 func (w *world) hasSuccessorObjects() bool {
-	return slices.ContainsFunc(w.claims(), func(c corev1.PersistentVolumeClaim) bool { return resource.IsSuccessor(&c) }) ||
-		slices.ContainsFunc(w.livePods(), func(p corev1.Pod) bool { return resource.IsRecoveryPod(&p) && !resource.HasEnded(&p) })
+	return slices.ContainsFunc(w.claims(), func(c corev1.PersistentVolumeClaim) bool { return identity.IsSuccessor(&c) }) ||
+		slices.ContainsFunc(w.livePods(), func(p corev1.Pod) bool { return resource.IsRecoveryPod(&p) && !memberpod.HasEnded(&p) })
 }
 
 // shutDown powers nodes off, and tells Kubernetes so. The data on their local disks counts as gone, but returns with them.
@@ -63,10 +67,10 @@ func TestPreparedDataDoesNotOutliveAQuorumThatReturns(t *testing.T) {
 		container  string // of the successor, after which the quorum returns
 		isObserved bool
 	}{
-		"during the preparation":            {resource.FetchContainer, true},
-		"after the preparation":             {resource.DataContainer, true},
-		"during the preparation, unnoticed": {resource.FetchContainer, false},
-		"after the preparation, unnoticed":  {resource.DataContainer, false},
+		"during the preparation":            {memberpod.FetchContainer, true},
+		"after the preparation":             {memberpod.DataContainer, true},
+		"during the preparation, unnoticed": {memberpod.FetchContainer, false},
+		"after the preparation, unnoticed":  {memberpod.DataContainer, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -119,7 +123,7 @@ func TestPreparedRecoveryFromASpare(t *testing.T) {
 		x.loseVolumeOf(m)
 	}
 	x.awaitPreparation(v1alpha2.PreparationComplete)
-	prepared := resource.SuccessorName(x.cluster())
+	prepared := intent.SuccessorName(x.cluster())
 	x.recoverWith(acked)
 	if got := x.status().InitialMembers[0]; got != prepared {
 		t.Errorf("the cluster starts from %s, although %s was prepared", got, prepared)
@@ -153,7 +157,7 @@ func TestPreparationWithoutAFreeDiskLeavesTheSurvivorAlone(t *testing.T) {
 	loseMajority(w)
 	w.awaitPreparation(v1alpha2.PreparationFailed)
 	w.waitFor("nothing is left", func() bool { return !w.hasSuccessorObjects() })
-	if unused := resource.UnusedDataOf(&w.claims()[0]); len(unused) > 0 {
+	if unused := storage.UnusedDataOf(&w.claims()[0]); len(unused) > 0 {
 		t.Errorf("the survivor's volume has %+v", unused)
 	}
 	w.storage.claimQuota = 3
@@ -196,7 +200,7 @@ func TestPreparedCopyIsOfferedWhenTheSurvivorIsLostToo(t *testing.T) {
 			loseMajority(w)
 			w.awaitPreparation(v1alpha2.PreparationComplete)
 			w.clock.Step(time.Hour)
-			prepared := resource.PVCName(resource.SuccessorName(w.cluster()))
+			prepared := identity.PVCName(intent.SuccessorName(w.cluster()))
 			lose(w, strings.TrimPrefix(w.status().QuorumLoss.Data.Name, "data-"))
 			w.runFor(3 * time.Minute)
 			if offered := w.status().QuorumLoss.Data; offered.Name != prepared {

@@ -10,6 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/test/features"
 )
@@ -25,15 +27,15 @@ func (w *world) prepare() (survivor string) {
 // loseOriginal leaves the prepared PVC as the last copy.
 func (w *world) loseOriginal(survivor string) {
 	w.t.Helper()
-	prepared := resource.SuccessorName(w.cluster())
+	prepared := intent.SuccessorName(w.cluster())
 	w.loseVolumeOf(survivor)
-	w.deletePod(resource.PreviewPodName(w.cluster(), resource.PVCName(survivor))) // it holds the PVC
+	w.deletePod(resource.PreviewPodName(w.cluster(), identity.PVCName(survivor))) // it holds the PVC
 	w.awaitOfferOfCopy(prepared)
 }
 
 func (w *world) awaitOfferOfCopy(successor string) {
 	w.t.Helper()
-	name := resource.PVCName(successor)
+	name := identity.PVCName(successor)
 	w.waitFor(name+" is offered", func() bool {
 		loss := w.status().QuorumLoss
 		return loss != nil && loss.Data != nil && loss.Data.Name == name
@@ -90,7 +92,7 @@ func TestOriginalReturnsWithWritesThatThePreparedCopyLacks(t *testing.T) {
 			x.shutDown("node-b", "node-c")
 			x.awaitPreparation(v1alpha2.PreparationComplete)
 			x.stopClusterController()
-			before, prepared := len(x.writer.acked), resource.SuccessorName(x.cluster())
+			before, prepared := len(x.writer.acked), intent.SuccessorName(x.cluster())
 			x.powerOn("node-b", "node-c")
 			x.waitFor("the cluster takes writes", func() bool { return len(x.writer.acked) > before+20 })
 			acked := slices.Clone(x.writer.acked)
@@ -129,8 +131,8 @@ func TestLastCopyOutlivesChangesOfTLSAndAuthentication(t *testing.T) {
 		"TLS on":             {plain, to(secured)},
 		"TLS off":            {secured, to(plain)},
 		"other CAs":          {secured, to(clusterSpec{TLS: theirCAs})},
-		"new client CA":      {secured, func(r *randomHistory) { r.loseSecret(resource.CASecretName(demo.Name, resource.ClientPlane)) }},
-		"new peer CA":        {secured, func(r *randomHistory) { r.loseSecret(resource.CASecretName(demo.Name, resource.PeerPlane)) }},
+		"new client CA":      {secured, func(r *randomHistory) { r.loseSecret(identity.CASecretName(demo.Name, identity.ClientPlane)) }},
+		"new peer CA":        {secured, func(r *randomHistory) { r.loseSecret(identity.CASecretName(demo.Name, identity.PeerPlane)) }},
 		"authentication on":  {clusterSpec{TLS: signed.TLS}, to(signed)},
 		"authentication off": {signed, to(clusterSpec{TLS: signed.TLS})},
 		"root password":      {signed, func(r *randomHistory) { r.user.setPassword("root") }},

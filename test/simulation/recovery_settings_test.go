@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
@@ -36,7 +37,7 @@ func TestRecoveryEndsAlthoughACAIsLostWithTheQuorum(t *testing.T) {
 			x.allowTLS()
 			x.startThree(autoTLS)
 			acked := x.loseMajority()
-			x.user.deleteSecret(resource.CASecretName(demo.Name, plane))
+			x.user.deleteSecret(identity.CASecretName(demo.Name, plane))
 			x.recoverWith(acked)
 			x.expectWithin(repairBound, "the cluster is ready", func() bool { return x.ready() && x.isSettled() })
 		})
@@ -104,7 +105,7 @@ func TestSuccessorKeepsItsSettingsWhileItStartsAgain(t *testing.T) {
 	x := newSequence(t, networkDisks)
 	x.startThree()
 	x.restorePresent(nil)
-	x.waitFor("the successor is a member", func() bool { return resource.IsRebootstrapping(x.cluster()) && len(x.members()) == 1 })
+	x.waitFor("the successor is a member", func() bool { return intent.IsRebootstrapping(x.cluster()) && len(x.members()) == 1 })
 	x.kubelet.startDelay, x.kubelet.crashingVersion = 20*time.Second, crashingVersion
 	x.stopPod(x.members()[0].Name)
 	x.setVersion(crashingVersion)

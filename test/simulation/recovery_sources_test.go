@@ -9,8 +9,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func (x *mixed) memberNamed(name string) *v1alpha2.EtcdMember {
@@ -96,8 +98,8 @@ func TestVolumeOfANewLearnerThatNeverAttachesDoesNotHoldARecoveryBack(t *testing
 	x := newSequence(t, zonalFirstConsumer)
 	x.startThree()
 	survivor := x.follower()
-	learner := resource.MemberName(demo.Name, x.cluster().UID, 4)
-	x.storage.withheld = map[string]bool{resource.PVCName(learner): true}
+	learner := identity.MemberName(demo.Name, x.cluster().UID, 4)
+	x.storage.withheld = map[string]bool{identity.PVCName(learner): true}
 	x.scale(4)
 	x.waitFor("the learner has a volume", func() bool { return x.findPVC(learner) != nil && x.findPVC(learner).Spec.VolumeName != "" })
 	acked := slices.Clone(x.writer.acked)
@@ -145,8 +147,8 @@ func TestSweeperDoesNotKeepADeletedVolume(t *testing.T) {
 	x.startThree()
 	victim := x.follower()
 	claim := x.claimOf(victim)
-	directory := resource.SharedDirectory(9)
-	resource.SetUnusedData(claim, []resource.UnusedData{{Directory: directory}})
+	directory := storage.SharedDirectory(9)
+	storage.SetUnusedData(claim, []storage.UnusedData{{Directory: directory}})
 	x.must(x.store.Update(t.Context(), claim))
 	x.waitFor("a sweeper has the volume", func() bool {
 		pod := x.findPod(resource.CleanupPodName(demo.Name, claim.Name, directory))

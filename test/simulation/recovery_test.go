@@ -5,7 +5,8 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // loseMajority deletes all volumes except one that has every acknowledged write.
@@ -37,9 +38,9 @@ func loseQuorumForGood(w *world) {
 
 // restoreInPlace requests a restore from the volumes of all members. The operator forms the cluster again from the newest data on them.
 func restoreInPlace(w *world) {
-	request := &v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, w.cluster().UID, w.clock.Now().Unix())}
+	request := &v1alpha2.RecoverySpec{Token: intent.RecoveryToken(intent.RestoreToken, w.cluster().UID, w.clock.Now().Unix())}
 	for _, m := range w.members() {
-		request.Volumes = append(request.Volumes, resource.PVCNameOf(&m))
+		request.Volumes = append(request.Volumes, identity.PVCNameOf(&m))
 	}
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Recovery = request })
 }
@@ -130,7 +131,7 @@ func TestARestoreBeginsWhileAnotherOneIsForming(t *testing.T) {
 			r := w.cluster().Status.Recovery
 			return r != nil && r.Phase == phase
 		})
-		request := &v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, w.cluster().UID, w.clock.Now().Unix()+100)}
+		request := &v1alpha2.RecoverySpec{Token: intent.RecoveryToken(intent.RestoreToken, w.cluster().UID, w.clock.Now().Unix()+100)}
 		for _, c := range w.claims() {
 			request.Volumes = append(request.Volumes, c.Name)
 		}

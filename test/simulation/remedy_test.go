@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // The member's metrics show no load, so only the result of the restart reveals the client.
@@ -46,7 +46,7 @@ func TestDefragmentationAfterAnOOMKillWaitsForMoreMemory(t *testing.T) {
 	p.kubelet.defragNeeds = 2 << 30
 	p.etcd.SetDefragmentationTime(8 * time.Second)
 	for _, process := range p.kubelet.processes {
-		process.SetDBSize(resource.QuotaOfPod(p.podOf(p.name)), 100<<20)
+		process.SetDBSize(memberpod.QuotaOfPod(p.podOf(p.name)), 100<<20)
 	}
 	p.must(p.kubelet.processes[0].RaiseAlarm(etcd.AlarmNoSpace))
 	p.runFor(time.Minute)

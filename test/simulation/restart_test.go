@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // eachOptionalRestart runs a test for both causes. begin starts the cause, which takes that many restarts.
@@ -56,8 +56,8 @@ func TestOptionalRestartKeepsThePlaceOfThePodAndHoldsDrainsBack(t *testing.T) {
 		p.kubelet.rivals = map[string]bool{p.node: true}
 		p.eachTurn = func() {
 			pod := p.podOf(p.name)
-			deadline, _ := resource.ContainerRestartRequest(pod)
-			isAboutToStop := !deadline.IsZero() && resource.EtcdStatus(pod).RestartCount == 0 && isReadyPod(pod)
+			deadline, _ := memberpod.ContainerRestartRequest(pod)
+			isAboutToStop := !deadline.IsZero() && memberpod.EtcdStatus(pod).RestartCount == 0 && isReadyPod(pod)
 			if isAboutToStop && stored[*policyv1.PodDisruptionBudget](p.world)[0].Spec.MinAvailable.IntValue() < 3 {
 				p.t.Fatal("a drain could evict a second member")
 			}
@@ -114,7 +114,7 @@ func TestRepeatedRestartsAreNoCrashesAndAvoidTheBackOff(t *testing.T) {
 	p := newPatient(t)
 	p.eachTurn = func() {
 		pod := p.podOf(p.name)
-		if end := timedExit(pod); end != nil && backOff(resource.EtcdStatus(pod).RestartCount, end) > time.Second {
+		if end := timedExit(pod); end != nil && backOff(memberpod.EtcdStatus(pod).RestartCount, end) > time.Second {
 			t.Fatalf("the kubelet holds back %s", p.name)
 		}
 		for _, m := range stored[*v1alpha2.EtcdMember](p.world) {

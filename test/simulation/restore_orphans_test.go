@@ -11,7 +11,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // newOrphans returns three voters after "kubectl delete --cascade=orphan", beside a new EtcdCluster with the same manifest.
@@ -43,10 +45,10 @@ func newOrphans(t *testing.T) (x *mixed, voters []string) {
 func (x *mixed) chooseVolumes(members ...string) {
 	var names []string
 	for _, m := range members {
-		names = append(names, resource.PVCName(m))
+		names = append(names, identity.PVCName(m))
 	}
 	c := x.cluster()
-	choice := resource.InitialDataRequest(c, &v1alpha2.RestoreSpec{Volumes: &names}, "")
+	choice := intent.InitialDataRequest(c, &v1alpha2.RestoreSpec{Volumes: &names}, "")
 	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, choice)
 	x.must(x.store.Update(x.t.Context(), c))
 }
@@ -123,8 +125,8 @@ func TestOrphansServeWhileTheNewClusterCannotStart(t *testing.T) {
 func TestRecoveryIsPreparedAfterARestoreThatKeptTheRevisions(t *testing.T) {
 	x, voters := newOrphans(t)
 	c := x.cluster()
-	names := []string{resource.PVCName(voters[0]), resource.PVCName(voters[1]), resource.PVCName(voters[2])}
-	choice := resource.InitialDataRequest(c, &v1alpha2.RestoreSpec{Volumes: &names, RevisionBump: new(int64)}, "")
+	names := []string{identity.PVCName(voters[0]), identity.PVCName(voters[1]), identity.PVCName(voters[2])}
+	choice := intent.InitialDataRequest(c, &v1alpha2.RestoreSpec{Volumes: &names, RevisionBump: new(int64)}, "")
 	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, choice)
 	x.must(x.store.Update(t.Context(), c))
 	x.expectWithin(10*time.Minute, "the cluster is restored", func() bool { return isRecovered(x.world) })
@@ -145,8 +147,8 @@ func TestNoOrphanStopsAfterAMistypedChoice(t *testing.T) {
 
 func TestOrphansServeWhileAWrongOneIsOutOfReach(t *testing.T) {
 	x, voters := newOrphans(t)
-	pvc := x.claimNamed(resource.PVCName(voters[0]))
-	resource.SetDataRecord(pvc, resource.DataRecord{Trust: v1alpha2.TrustOutvoted, Group: voters[0]})
+	pvc := x.claimNamed(identity.PVCName(voters[0]))
+	storage.SetDataRecord(pvc, storage.DataRecord{Trust: v1alpha2.TrustOutvoted, Group: voters[0]})
 	x.must(x.store.Update(t.Context(), pvc))
 	x.powerOffNodeOf(voters[0])
 	x.chooseVolumes(voters...)

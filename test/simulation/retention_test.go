@@ -12,9 +12,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func newRetentionWorld(t *testing.T, seed int) *admin {
@@ -65,8 +66,8 @@ func (w *world) claimNames() (names []string) {
 }
 
 func (w *world) hasRetainedVolume(m v1alpha2.EtcdMember) bool {
-	claim := w.claimNamed(resource.PVCNameOf(&m))
-	return claim != nil && resource.IsRetained(claim)
+	claim := w.claimNamed(identity.PVCNameOf(&m))
+	return claim != nil && storage.IsRetained(claim)
 }
 
 func TestFirstOfferHasAllWritesWheneverAClusterIsDeleted(t *testing.T) {

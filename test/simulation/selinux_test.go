@@ -10,7 +10,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func seLinuxNodes(a *admin) {
@@ -37,12 +39,12 @@ func membersWithLevel(level string) action {
 
 func leaveUnusedData(a *admin) {
 	claim := a.claimOf(a.follower())
-	resource.SetUnusedData(claim, []resource.UnusedData{{Directory: resource.SharedDirectory(9)}})
+	storage.SetUnusedData(claim, []storage.UnusedData{{Directory: storage.SharedDirectory(9)}})
 	a.must(a.store.Update(a.t.Context(), claim))
 }
 
 func (a *admin) isCleanedUp() bool {
-	hasUnused := func(claim *corev1.PersistentVolumeClaim) bool { return len(resource.UnusedDataOf(claim)) > 0 }
+	hasUnused := func(claim *corev1.PersistentVolumeClaim) bool { return len(storage.UnusedDataOf(claim)) > 0 }
 	return !slices.ContainsFunc(stored[*corev1.PersistentVolumeClaim](a.world), hasUnused)
 }
 
@@ -61,8 +63,8 @@ func forbidRelabeling(a *admin) {
 			return nil
 		}
 		for _, other := range stored[*corev1.Pod](a.world) {
-			etcd := resource.EtcdStatus(other)
-			sharesVolume := etcd != nil && etcd.State.Running != nil && slices.Equal(resource.PVCsOf(pod), resource.PVCsOf(other))
+			etcd := memberpod.EtcdStatus(other)
+			sharesVolume := etcd != nil && etcd.State.Running != nil && slices.Equal(memberpod.PVCsOf(pod), memberpod.PVCsOf(other))
 			if level := seLinuxLevelOf(pod); sharesVolume && (level == "" || level != seLinuxLevelOf(other)) {
 				a.t.Errorf("%s with the level %q takes the volume of %s with %q", pod.Name, level, other.Name, seLinuxLevelOf(other))
 			}

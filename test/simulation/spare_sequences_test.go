@@ -8,7 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // askForSpare waits until a spare has a Pod, and returns its name.
@@ -43,7 +44,7 @@ func TestSpareFollowsTheRetentionPolicy(t *testing.T) {
 	w.deleteVolumesWithCluster()
 	for _, retained := range []bool{true, false} {
 		w.change(func(s *v1alpha2.EtcdClusterSpec) { s.DeletionProtection = retained })
-		if w.waitFor("the cluster is ready", w.ready); resource.IsRetained(w.claimOf(w.cluster().Status.Spare.Name)) != retained {
+		if w.waitFor("the cluster is ready", w.ready); storage.IsRetained(w.claimOf(w.cluster().Status.Spare.Name)) != retained {
 			t.Errorf("its volume should be retained: %t", retained)
 		}
 	}
@@ -74,7 +75,7 @@ func TestSpareDelaysNoNewCAAndNoNewKey(t *testing.T) {
 				w.waitFor("all is well", func() bool { return w.readyWithTLS() && w.hasReadySpare() == hasNode })
 			}
 			settle()
-			u.deleteSecret(resource.CASecretName(demo.Name, resource.ClientPlane))
+			u.deleteSecret(identity.CASecretName(demo.Name, identity.ClientPlane))
 			settle()
 			w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Auth.SignedTokens.KeyVersion++ })
 			settle()

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/resource/settings"
 )
 
@@ -128,7 +128,7 @@ func (x *mixed) applySpec(spec v1alpha2.EtcdClusterSpec) {
 	x.t.Helper()
 	x.edit(func(c *v1alpha2.EtcdCluster) {
 		spec.DeepCopyInto(&c.Spec)
-		resource.RequestVersion(c, spec.Version)
+		intent.RequestVersion(c, spec.Version)
 	})
 	x.awaitSteadyState()
 }

@@ -45,8 +45,8 @@ const (
 	annotationSelectedNode = "volume.kubernetes.io/selected-node"
 )
 
-// storage is the state of the storage system. Tests may set attachDelay and claimQuota at any time.
-type storage struct {
+// storageSystem is the state of the storage system. Tests may set attachDelay and claimQuota at any time.
+type storageSystem struct {
 	attachDelay time.Duration // time that a volume needs to attach to a node; idealStorage ignores it
 	claimQuota  int           // how many claims may exist; 0 means any number
 
@@ -57,11 +57,11 @@ type storage struct {
 	mounted     map[types.UID]bool    // Pods that have all their volumes
 }
 
-func newStorage() storage {
-	return storage{withheld: map[string]bool{}, attachments: map[string]attachment{}, mounted: map[types.UID]bool{}}
+func newStorage() storageSystem {
+	return storageSystem{withheld: map[string]bool{}, attachments: map[string]attachment{}, mounted: map[types.UID]bool{}}
 }
 
-func (s storage) fork() storage {
+func (s storageSystem) fork() storageSystem {
 	s.withheld, s.attachments, s.mounted = maps.Clone(s.withheld), maps.Clone(s.attachments), maps.Clone(s.mounted)
 	return s
 }

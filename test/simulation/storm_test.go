@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/test/features"
 )
 
@@ -96,7 +96,7 @@ func (r *randomHistory) runStorm() {
 
 func (r *randomHistory) runEvents(events []event) {
 	for range 5 + r.rng.IntN(10) {
-		if resource.ActiveRecovery(r.cluster()) != nil && r.rng.IntN(5) == 0 {
+		if intent.ActiveRecovery(r.cluster()) != nil && r.rng.IntN(5) == 0 {
 			r.runEvent([]event{r.withdraw, r.deletePodOfRecovery, r.deletePodOfRecovery})
 		}
 		r.runEvent(events)

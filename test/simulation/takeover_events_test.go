@@ -11,7 +11,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // Somebody deletes an EtcdMember while the cluster is taken over.
@@ -70,12 +72,12 @@ func TestVolumeOfAnInheritedMemberThatNeverJoinedIsSetAside(t *testing.T) {
 	w.createAndSettle(3, "")
 	inheritCluster(w)
 	m := w.addUnstartedMember("demo-late", false)
-	claim := barePVC(resource.PVCName(m.Name))
+	claim := barePVC(identity.PVCName(m.Name))
 	claim.Labels = inheritedLabels(m.Name)
 	claim.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(m, v1alpha2.GroupVersion.WithKind("EtcdMember"))}
 	w.must(w.store.Create(t.Context(), claim))
 	w.syncCache()
-	w.waitFor("the volume is set aside", func() bool { return isTakenOver(w) && resource.IsSetAside(w.claimOf(m.Name)) })
+	w.waitFor("the volume is set aside", func() bool { return isTakenOver(w) && storage.IsSetAside(w.claimOf(m.Name)) })
 	w.verify()
 }
 
@@ -117,9 +119,9 @@ func TestSelfSignedMembersGoOnUntilTheyGetCertificates(t *testing.T) {
 	w.createAndSettle(3, "")
 	stageIs := func(stage v1alpha2.TLSStage) func() bool {
 		return func() bool {
-			return w.ready() && resource.StageOf(w.cluster(), resource.PeerPlane) == stage && !slices.ContainsFunc(w.members(),
+			return w.ready() && intent.StageOf(w.cluster(), identity.PeerPlane) == stage && !slices.ContainsFunc(w.members(),
 				func(m v1alpha2.EtcdMember) bool {
-					return resource.IsSecure(m.Spec.PeerURL) != (stage != v1alpha2.TLSPlain)
+					return identity.IsSecure(m.Spec.PeerURL) != (stage != v1alpha2.TLSPlain)
 				})
 		}
 	}
@@ -145,7 +147,7 @@ func (w *world) signOwnCertificates() {
 	c.Status.TLS = &v1alpha2.TLSStatus{Peer: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSelfSigned}}
 	w.must(w.store.Status().Update(w.t.Context(), c))
 	w.waitFor("the members sign their own certificates", func() bool {
-		return w.ready() && !slices.ContainsFunc(w.members(), func(m v1alpha2.EtcdMember) bool { return !resource.IsSecure(m.Spec.PeerURL) })
+		return w.ready() && !slices.ContainsFunc(w.members(), func(m v1alpha2.EtcdMember) bool { return !identity.IsSecure(m.Spec.PeerURL) })
 	})
 }
 
@@ -167,7 +169,7 @@ func TestSelfSignedMembersGoOnWithoutTheStatus(t *testing.T) {
 		w.must(w.store.Status().Update(t.Context(), c))
 		w.scale(3)
 		w.waitFor("the status is back", func() bool { return isTakenOver(w) })
-		if stage := resource.StageOf(w.cluster(), resource.PeerPlane); stage != v1alpha2.TLSSelfSigned {
+		if stage := intent.StageOf(w.cluster(), identity.PeerPlane); stage != v1alpha2.TLSSelfSigned {
 			t.Errorf("paused %t: the stage is %s", paused, stage)
 		}
 		w.verify()

@@ -12,8 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 const inheritedFinalizer = "etcd-operator.cozystack.io/member-cleanup"
@@ -65,7 +66,7 @@ func (w *world) inheritMember(m *v1alpha2.EtcdMember) {
 	ctx, key := context.Background(), client.ObjectKeyFromObject(m)
 	pod, claim := &corev1.Pod{}, &corev1.PersistentVolumeClaim{}
 	w.must(client.IgnoreNotFound(w.store.Get(ctx, key, pod)))
-	w.must(client.IgnoreNotFound(w.store.Get(ctx, client.ObjectKey{Namespace: namespace, Name: resource.PVCName(m.Name)}, claim)))
+	w.must(client.IgnoreNotFound(w.store.Get(ctx, client.ObjectKey{Namespace: namespace, Name: identity.PVCName(m.Name)}, claim)))
 	m.Labels, m.Annotations, m.Finalizers = inheritedLabels(m.Name), nil, []string{inheritedFinalizer}
 	m.Spec.PeerURL, m.Spec.Start = "", 0
 	m.Status = v1alpha2.EtcdMemberStatus{
@@ -81,7 +82,7 @@ func (w *world) inheritMember(m *v1alpha2.EtcdMember) {
 		pod.Labels[v1alpha2.LabelRole] = v1alpha2.RoleVoter
 		etcd := &pod.Spec.Containers[0]
 		_, flags, _ := strings.Cut(strings.Join(etcd.Args, " "), " -- ")
-		flags = strings.ReplaceAll(flags, resource.DataDir, resource.DataRoot)
+		flags = strings.ReplaceAll(flags, storage.DataDir, storage.DataRoot)
 		etcd.Command, etcd.Args = strings.Fields(strings.Replace(flags, "/usr/local/bin/etcd", "etcd", 1)), nil
 		pod.Spec.InitContainers = nil
 		w.must(w.store.Update(ctx, pod))

@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // grace is the time that clients get to read a new CA bundle.
@@ -55,7 +55,7 @@ type tlsDialer struct {
 
 func (g tlsDialer) Dial(t etcd.Target) (etcd.Client, error) {
 	isPlainJoin := t.Address != "" && g.tls.w.outside.clientScheme == ""
-	if t.Username != "" && !isPlainJoin && (t.TLS == nil || !resource.IsSecure(t.Endpoint)) {
+	if t.Username != "" && !isPlainJoin && (t.TLS == nil || !identity.IsSecure(t.Endpoint)) {
 		g.tls.w.t.Errorf("a password is sent to %s without TLS", t.Endpoint)
 	}
 	if !g.handshakeSucceeds(t) {
@@ -67,17 +67,17 @@ func (g tlsDialer) Dial(t etcd.Target) (etcd.Client, error) {
 // handshakeSucceeds reports whether both sides accept each other's certificates.
 func (g tlsDialer) handshakeSucceeds(t etcd.Target) bool {
 	for _, h := range g.tls.members {
-		if h.clientURL != t.Endpoint || !resource.IsSecure(t.Endpoint) {
+		if h.clientURL != t.Endpoint || !identity.IsSecure(t.Endpoint) {
 			continue
 		}
 		if t.TLS == nil {
 			return false
 		}
-		m, now := h.presented[resource.ClientPlane], g.tls.w.clock.Now()
+		m, now := h.presented[identity.ClientPlane], g.tls.w.clock.Now()
 		if _, err := m.Leaf().Verify(x509.VerifyOptions{Roots: t.TLS.RootCAs, DNSName: hostOf(t.Endpoint), CurrentTime: now}); err != nil {
 			return false
 		}
-		trust := h.trusted[resource.ClientPlane]
+		trust := h.trusted[identity.ClientPlane]
 		if trust.Len() == 0 {
 			return true
 		}

@@ -14,12 +14,15 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // planes are the two kinds of connections that have their own certificates: from clients, and between members.
-var planes = []resource.Plane{resource.ClientPlane, resource.PeerPlane}
+var planes = []identity.Plane{identity.ClientPlane, identity.PeerPlane}
 
 // tlsState has the certificates of a world in which members may use TLS. As in etcd, a new certificate is used from the next handshake on,
 // but trusted CAs are read only at the start. Members that do not accept each other are disconnected.
@@ -44,13 +47,13 @@ type tlsMember struct {
 	name, peerURL, clientURL string
 	selfSigned               bool // with a certificate for peers that etcd created
 
-	trusted        map[resource.Plane]pki.Bundle // empty if clients need no certificate
-	presented      map[resource.Plane]pki.Material
-	secretVersions map[resource.Plane]string // of the Secrets with the presented certificates
+	trusted        map[identity.Plane]pki.Bundle // empty if clients need no certificate
+	presented      map[identity.Plane]pki.Material
+	secretVersions map[identity.Plane]string // of the Secrets with the presented certificates
 }
 
 func (h *tlsMember) hasClientTLS() bool {
-	_, secured := h.presented[resource.ClientPlane]
+	_, secured := h.presented[identity.ClientPlane]
 	return secured
 }
 
@@ -60,11 +63,11 @@ func (k *tlsState) mount(pod *corev1.Pod) *tlsMember {
 	args := parseArgs(pod)
 	h := &tlsMember{
 		name: pod.Name, peerURL: args["initial-advertise-peer-urls"], clientURL: args["advertise-client-urls"],
-		selfSigned: resource.IsSelfSigned(pod),
-		trusted:    map[resource.Plane]pki.Bundle{}, presented: map[resource.Plane]pki.Material{}, secretVersions: map[resource.Plane]string{},
+		selfSigned: memberpod.IsSelfSigned(pod),
+		trusted:    map[identity.Plane]pki.Bundle{}, presented: map[identity.Plane]pki.Material{}, secretVersions: map[identity.Plane]string{},
 	}
 	for _, plane := range planes {
-		hash, secured := resource.PodTrust(pod, demo.Name, plane)
+		hash, secured := memberpod.PodTrust(pod, demo.Name, plane)
 		if !secured {
 			continue
 		}
@@ -73,7 +76,7 @@ func (k *tlsState) mount(pod *corev1.Pod) *tlsMember {
 		}
 		if hash != "" {
 			trust := &corev1.ConfigMap{}
-			key := types.NamespacedName{Namespace: namespace, Name: resource.TrustName(demo.Name, plane, hash)}
+			key := types.NamespacedName{Namespace: namespace, Name: identity.TrustName(demo.Name, plane, hash)}
 			if k.w.store.Get(context.Background(), key, trust) != nil {
 				return nil
 			}
@@ -86,8 +89,8 @@ func (k *tlsState) mount(pod *corev1.Pod) *tlsMember {
 }
 
 // loadSecret copies a certificate Secret into the Pod of its member.
-func (k *tlsState) loadSecret(h *tlsMember, plane resource.Plane) {
-	secret := k.w.secret(resource.LeafName(h.name, plane))
+func (k *tlsState) loadSecret(h *tlsMember, plane identity.Plane) {
+	secret := k.w.secret(identity.LeafName(h.name, plane))
 	if secret == nil || h.secretVersions[plane] == string(secret.UID)+secret.ResourceVersion {
 		return
 	}
@@ -97,7 +100,7 @@ func (k *tlsState) loadSecret(h *tlsMember, plane resource.Plane) {
 	}
 	h.secretVersions[plane], h.presented[plane], k.changed = string(secret.UID)+secret.ResourceVersion, m, true
 	at := h.clientURL
-	if plane == resource.PeerPlane {
+	if plane == identity.PeerPlane {
 		at = h.peerURL
 	}
 	k.w.etcd.PresentCertificate(at, m.Leaf())
@@ -161,14 +164,14 @@ func (k *tlsState) runningMembers() (all []*tlsMember) {
 // canConnect reports whether a can connect to b. If b listens with TLS, a needs a certificate, and both have to accept each other.
 func (k *tlsState) canConnect(a, b *tlsMember) bool {
 	switch {
-	case !resource.IsSecure(b.peerURL):
+	case !identity.IsSecure(b.peerURL):
 		return true
 	case a.selfSigned || b.selfSigned:
 		return a.selfSigned && b.selfSigned
 	}
-	certificate, found := a.presented[resource.PeerPlane]
-	return found && k.accepts(a.trusted[resource.PeerPlane], b.presented[resource.PeerPlane], b.peerURL, x509.ExtKeyUsageServerAuth) &&
-		k.accepts(b.trusted[resource.PeerPlane], certificate, "", x509.ExtKeyUsageClientAuth)
+	certificate, found := a.presented[identity.PeerPlane]
+	return found && k.accepts(a.trusted[identity.PeerPlane], b.presented[identity.PeerPlane], b.peerURL, x509.ExtKeyUsageServerAuth) &&
+		k.accepts(b.trusted[identity.PeerPlane], certificate, "", x509.ExtKeyUsageClientAuth)
 }
 
 // accepts reports whether a certificate is valid for a CA bundle. Certificates of servers also have to match the URL.
@@ -199,8 +202,8 @@ type handshake struct {
 // publishedBundle returns the CA bundle that clients have to trust.
 func (k *tlsState) publishedBundle() pki.Bundle {
 	trust := &corev1.ConfigMap{}
-	hash := resource.BundleOf(k.w.cluster(), resource.ClientPlane)
-	key := types.NamespacedName{Namespace: namespace, Name: resource.TrustName(demo.Name, resource.ClientPlane, hash)}
+	hash := intent.BundleOf(k.w.cluster(), identity.ClientPlane)
+	key := types.NamespacedName{Namespace: namespace, Name: identity.TrustName(demo.Name, identity.ClientPlane, hash)}
 	if hash == "" {
 		return pki.Bundle{} // clients use no TLS
 	}
@@ -228,7 +231,7 @@ func (k *tlsState) findRejections() (rejections []string) {
 	}
 	for pair := range k.cutPairs {
 		for _, url := range pair {
-			if k.deleted[resource.CASecretName(demo.Name, resource.PeerPlane)] && k.isLearner(url) {
+			if k.deleted[identity.CASecretName(demo.Name, identity.PeerPlane)] && k.isLearner(url) {
 				k.deleted[peerSecret(url)] = true // its certificate is from the new CA, which the others trust only after a restart
 			}
 		}
@@ -236,13 +239,13 @@ func (k *tlsState) findRejections() (rejections []string) {
 	}
 	operator, found := k.operatorCertificate()
 	for _, h := range k.runningMembers() {
-		trust := h.trusted[resource.ClientPlane]
+		trust := h.trusted[identity.ClientPlane]
 		if found && trust.Len() > 0 && !k.accepts(trust, operator, "", x509.ExtKeyUsageClientAuth) {
-			add(h.name+" does not accept the certificate of the operator", resource.OperatorClientName(demo.Name))
+			add(h.name+" does not accept the certificate of the operator", identity.OperatorClientName(demo.Name))
 		}
-		m, secured := h.presented[resource.ClientPlane]
+		m, secured := h.presented[identity.ClientPlane]
 		if secured && k.clientBundle.Len() > 0 && !k.accepts(k.clientBundle, m, h.clientURL, x509.ExtKeyUsageServerAuth) {
-			add("clients do not accept "+h.name, resource.LeafName(h.name, resource.ClientPlane))
+			add("clients do not accept "+h.name, identity.LeafName(h.name, identity.ClientPlane))
 		}
 	}
 	maps.DeleteFunc(k.deleted, func(name string, _ bool) bool { return !rejected[name] && k.isPresented(name) })
@@ -257,7 +260,7 @@ func (k *tlsState) isPresented(name string) bool {
 	switch {
 	case secret == nil:
 		return false
-	case name == resource.CASecretName(demo.Name, resource.PeerPlane):
+	case name == identity.CASecretName(demo.Name, identity.PeerPlane):
 		return false
 	case secret.Labels[v1alpha2.LabelMember] == "":
 		return true
@@ -274,12 +277,12 @@ func (k *tlsState) isLearner(peerURL string) bool {
 // peerSecret returns the name of the Secret with the certificate that a member presents at its peer URL.
 func peerSecret(peerURL string) string {
 	member, _, _ := strings.Cut(hostOf(peerURL), ".")
-	return resource.LeafName(member, resource.PeerPlane)
+	return identity.LeafName(member, identity.PeerPlane)
 }
 
 // operatorCertificate returns the certificate that the operator presents to members.
 func (k *tlsState) operatorCertificate() (pki.Material, bool) {
-	secret := k.w.secret(resource.OperatorClientName(demo.Name))
+	secret := k.w.secret(identity.OperatorClientName(demo.Name))
 	if secret == nil {
 		return pki.Material{}, false
 	}
@@ -316,6 +319,6 @@ func (w *world) secret(name string) *corev1.Secret {
 
 // possibleRootPasswords returns the passwords that root may have: those recorded by the operator, and those set by the user.
 func (k *tlsState) possibleRootPasswords() []string {
-	all := resource.ParseRoot(k.w.secret(resource.OperatorRootName(demo.Name))).Passwords()
+	all := resource.ParseRoot(k.w.secret(identity.OperatorRootName(demo.Name))).Passwords()
 	return append(all, k.rootPasswords...)
 }

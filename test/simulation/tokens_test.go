@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -23,7 +24,7 @@ func createSigning(t *testing.T, members int32, medium v1alpha2.StorageMedium) (
 	w.change(func(s *v1alpha2.EtcdClusterSpec) {
 		auto := &v1alpha2.ClientAutoTLS{ClientAuthentication: v1alpha2.ClientAuthenticationNone}
 		s.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: auto}}
-		s.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: secretRef(resource.RootUser)}
+		s.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: secretRef(intent.RootUser)}
 		s.Auth.SignedTokens = &v1alpha2.SignedTokens{}
 	})
 	return w, u
@@ -53,7 +54,7 @@ func (w *world) awaitOneKey() (key string) {
 		if !w.ready() || !w.cluster().Status.AuthEnabled || w.cluster().Status.Template == nil {
 			return false
 		}
-		name := resource.TokenKeyName(w.cluster())
+		name := intent.TokenKeyName(w.cluster())
 		var all corev1.SecretList
 		w.must(w.store.List(w.t.Context(), &all))
 		key = w.tokenKeyIn(name)
@@ -83,7 +84,7 @@ func TestTokenKeyChangesOnARunningCluster(t *testing.T) {
 
 func TestTokenKeyOutlastsDamageToOneSecretAndAPause(t *testing.T) {
 	w, u := createSigning(t, 3, "")
-	key, name, before := w.awaitOneKey(), resource.TokenKeyName(w.cluster()), w.runningKeys()
+	key, name, before := w.awaitOneKey(), intent.TokenKeyName(w.cluster()), w.runningKeys()
 	for _, secret := range []string{name, name + "-copy"} {
 		u.deleteSecret(secret)
 		w.awaitOneKey()
@@ -109,8 +110,8 @@ func TestLostTokenKeyIsReplacedInAllMembers(t *testing.T) {
 		w, u := createSigning(t, 3, medium)
 		w.change(func(s *v1alpha2.EtcdClusterSpec) { s.UpdateStrategy.Type = v1alpha2.UpdateOnDelete })
 		w.awaitOneKey()
-		u.deleteSecret(resource.TokenKeyName(w.cluster()))
-		u.deleteSecret(resource.TokenKeyName(w.cluster()) + "-copy")
+		u.deleteSecret(intent.TokenKeyName(w.cluster()))
+		u.deleteSecret(intent.TokenKeyName(w.cluster()) + "-copy")
 		w.awaitOneKey()
 		w.verify()
 	}
@@ -119,7 +120,7 @@ func TestLostTokenKeyIsReplacedInAllMembers(t *testing.T) {
 func TestLostTokenKeyStopsNoSingleMember(t *testing.T) {
 	w, u := createSigning(t, 1, "")
 	w.awaitOneKey()
-	name, before := resource.TokenKeyName(w.cluster()), w.runningKeys()
+	name, before := intent.TokenKeyName(w.cluster()), w.runningKeys()
 	u.deleteSecret(name)
 	u.deleteSecret(name + "-copy")
 	w.waitFor("there is a new key", func() bool { return w.tokenKeyIn(name) != "" })
@@ -136,7 +137,7 @@ func TestRollbackReturnsToTheFormerTokenKey(t *testing.T) {
 	key := w.awaitOneKey()
 	w.kubelet.crashingVersion = "3.6.17"
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Version, s.Auth.SignedTokens.KeyVersion = "3.6.17", 1 })
-	w.waitFor("the rollout has failed", func() bool { return resource.FailedRollout(w.cluster()) != nil })
+	w.waitFor("the rollout has failed", func() bool { return intent.FailedRollout(w.cluster()) != nil })
 	w.waitFor("all members have the former key", func() bool {
 		return w.countAtVersion("3.6.17") == 0 && slices.Equal(slices.Collect(maps.Values(w.runningKeys())), []string{key, key, key})
 	})

@@ -8,8 +8,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/quorum"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // stayingVoters returns the names of the voters that are not marked as leaving.
@@ -27,7 +27,7 @@ func (w *world) stayingVoters() (names []string) {
 func (d *watchdog) checkTolerance(w *world, before []string) {
 	d.t.Helper()
 	after := w.stayingVoters()
-	if d.disabled || len(after) >= len(before) || resource.IsStoppingMembers(w.cluster()) {
+	if d.disabled || len(after) >= len(before) || intent.IsStoppingMembers(w.cluster()) {
 		return
 	}
 	c := w.cluster()

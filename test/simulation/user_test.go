@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const day = 24 * time.Hour
@@ -50,7 +50,7 @@ func (p *user) issue(names ...string) {
 			Usages: pki.PeerUsages(), Now: p.clock.Now(), Random: rand.Reader, Life: 365 * day,
 		}
 		if name == "theirs-operator" {
-			r.CommonName, r.DNSNames, r.Usages = resource.RootUser, nil, pki.ClientUsages()
+			r.CommonName, r.DNSNames, r.Usages = intent.RootUser, nil, pki.ClientUsages()
 		}
 		m, err := p.ca.Issue(r)
 		p.must(err)
@@ -84,7 +84,7 @@ func (p *user) setPassword(secret string) {
 	p.t.Helper()
 	p.passwordCount++
 	p.passwords[secret] = fmt.Sprintf("%s-password-%d", secret, p.passwordCount)
-	if secret == resource.RootUser {
+	if secret == intent.RootUser {
 		p.tls.rootPasswords = append(p.tls.rootPasswords, p.passwords[secret])
 	}
 	p.writePassword(secret)
@@ -99,7 +99,7 @@ func (p *user) writePassword(secret string) {
 func (p *user) createSecrets() {
 	p.t.Helper()
 	p.issue("theirs", "theirs-peer", "theirs-operator")
-	for _, secret := range []string{resource.RootUser, "app", "shop"} {
+	for _, secret := range []string{intent.RootUser, "app", "shop"} {
 		if p.passwords[secret] == "" {
 			p.setPassword(secret)
 		}
@@ -151,7 +151,7 @@ func (p *user) randomAuth() *v1alpha2.AuthSpec {
 	if p.rng.IntN(4) == 0 {
 		return nil
 	}
-	auth := &v1alpha2.AuthSpec{Enabled: p.rng.IntN(3) > 0, RootCredentialsSecretRef: secretRef(resource.RootUser)}
+	auth := &v1alpha2.AuthSpec{Enabled: p.rng.IntN(3) > 0, RootCredentialsSecretRef: secretRef(intent.RootUser)}
 	for _, user := range []string{"app", "shop"} {
 		if p.rng.IntN(2) == 0 {
 			auth.Users = append(auth.Users, v1alpha2.AuthUser{Name: user, PasswordSecretRef: *secretRef(user), Roles: []string{"probe"}})

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // The simulated storage never modifies a volume, as if the class did not exist.
@@ -17,7 +17,7 @@ func TestVolumeAttributesClassReachesEveryVolumeAndBlocksNothing(t *testing.T) {
 		return func() bool {
 			n := 0
 			for _, pvc := range x.claims() {
-				if resource.AttributesClassOf(&pvc) == class && !resource.IsSetAside(&pvc) {
+				if storage.AttributesClassOf(&pvc) == class && !storage.IsSetAside(&pvc) {
 					n++
 				}
 			}

@@ -9,7 +9,8 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // newGrowingWorld runs etcd 3.5. It reports no quota, so the flag of the Pod counts, which the fake ignores.
@@ -44,7 +45,7 @@ func (w *world) volumesHave(size string) bool {
 func (w *world) podsHaveQuota(bytes int64) bool {
 	return !slices.ContainsFunc(w.members(), func(m v1alpha2.EtcdMember) bool {
 		pod := (&history{world: w}).findPod(m.Name)
-		return pod == nil || resource.QuotaOfPod(pod) != bytes
+		return pod == nil || memberpod.QuotaOfPod(pod) != bytes
 	})
 }
 
@@ -85,7 +86,7 @@ func TestGrowthRestartsNoClusterOfOneOrTwo(t *testing.T) {
 			t.Fatalf("one of %d members has restarted", members)
 		}
 		w.waitFor("all members record the new size", func() bool {
-			return !slices.ContainsFunc(w.members(), func(m v1alpha2.EtcdMember) bool { return new(resource.UsableSize(&m)).Value() < 2<<30 })
+			return !slices.ContainsFunc(w.members(), func(m v1alpha2.EtcdMember) bool { return new(intent.UsableSize(&m)).Value() < 2<<30 })
 		})
 		for _, m := range w.members() {
 			w.deletePod(m.Name)

@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // withOutvotedLeader returns a cluster that keeps its leader, although a comparison has proven that its data is wrong. It is the first
@@ -53,7 +54,7 @@ func (p *patient) awaitIntactRecovery() {
 func (p *patient) restoreVolumesOf(members ...string) {
 	var r v1alpha2.RecoverySpec
 	for _, name := range members {
-		r.Volumes = append(r.Volumes, resource.PVCName(name))
+		r.Volumes = append(r.Volumes, identity.PVCName(name))
 	}
 	p.requestRestore(r)
 }
@@ -82,7 +83,7 @@ func TestRestoreOfThePresentDataPassesOverAnOutvotedMember(t *testing.T) {
 	p, wrong, _ := withOutvotedLeader(t)
 	restoreInPlace(p.world)
 	p.awaitIntactRecovery()
-	if record := resource.DataRecordOf(p.claimNamed(resource.PVCName(wrong))); record.Trust != v1alpha2.TrustOutvoted {
+	if record := storage.DataRecordOf(p.claimNamed(identity.PVCName(wrong))); record.Trust != v1alpha2.TrustOutvoted {
 		t.Errorf("the PVC that was set aside records %+v", record)
 	}
 }
@@ -143,9 +144,9 @@ func TestVolumesOfADisputeKeepTheirMarksThroughARestore(t *testing.T) {
 	p.restoreVolumesOf(intact...)
 	p.awaitIntactRecovery()
 	slices.Sort(damaged)
-	want := resource.DataRecord{Trust: v1alpha2.TrustDisputed, Group: strings.Join(damaged, ", ")}
+	want := storage.DataRecord{Trust: v1alpha2.TrustDisputed, Group: strings.Join(damaged, ", ")}
 	for _, name := range damaged {
-		if got := resource.DataRecordOf(p.claimNamed(resource.PVCName(name))); got != want {
+		if got := storage.DataRecordOf(p.claimNamed(identity.PVCName(name))); got != want {
 			t.Errorf("the PVC of %s records %+v, want %+v", name, got, want)
 		}
 	}
@@ -165,7 +166,7 @@ func TestDeletedEtcdMemberDoesNotEndADispute(t *testing.T) {
 	}
 	for range 30 {
 		p.runTurns(1)
-		if got := resource.DataRecordOf(p.claimNamed(resource.PVCName(damaged[0]))); got.Trust != v1alpha2.TrustDisputed {
+		if got := storage.DataRecordOf(p.claimNamed(identity.PVCName(damaged[0]))); got.Trust != v1alpha2.TrustDisputed {
 			t.Fatalf("the PVC of %s records %q", damaged[0], got.Trust)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func TestMemberOfALostZoneIsReplacedAfterTheGracePeriod(t *testing.T) {
@@ -20,7 +20,7 @@ func TestMemberOfALostZoneIsReplacedAfterTheGracePeriod(t *testing.T) {
 			w.runTurns(100)
 			w.verifySameMembers()
 			w.waitFor("the member is replaced", func() bool { return isOneReplaced(w) })
-			if !resource.IsSetAside(w.claimOf(lost)) {
+			if !storage.IsSetAside(w.claimOf(lost)) {
 				t.Error("the volume in the lost zone is not set aside")
 			}
 			w.verify()

@@ -18,8 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
@@ -161,7 +161,7 @@ func splitURL(text string) (host string, port int32) {
 // podOfHost returns the Pod for a host name POD.SERVICE.NAMESPACE.svc, with or without the cluster domain.
 func podOfHost(host string) (types.NamespacedName, bool) {
 	parts := strings.Split(host, ".")
-	return resource.PodOfHost(strings.Join(parts[:min(len(parts), 4)], "."))
+	return identity.PodOfHost(strings.Join(parts[:min(len(parts), 4)], "."))
 }
 
 // dial connects to Pods through the API server, and to everything else directly.

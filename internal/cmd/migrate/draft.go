@@ -24,11 +24,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/space"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
@@ -98,7 +99,7 @@ func (d *draft) noteDroppedFlags(lost []string) {
 }
 
 func (d *draft) quota() int64 {
-	return resource.Quota(d.cluster.Spec.Options, d.cluster.Spec.Storage.Size)
+	return intent.Quota(d.cluster.Spec.Options, d.cluster.Spec.Storage.Size)
 }
 
 // setQuota sets the quota, and enlarges volumes that are too small for it.
@@ -118,7 +119,7 @@ func (d *draft) enableClientTLS(old etcd.Target) *v1alpha2.ClientTLS {
 	if old.HasCertificate() {
 		auto.ClientAuthentication = v1alpha2.ClientAuthenticationRequired
 	}
-	d.cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: auto, AcceptPlaintext: !resource.IsSecure(old.Endpoint)}}
+	d.cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: auto, AcceptPlaintext: !identity.IsSecure(old.Endpoint)}}
 	return d.cluster.Spec.TLS.Client
 }
 
@@ -174,15 +175,15 @@ func secretKeys(spec *v1alpha2.EtcdClusterSpec) map[string][]string {
 	}
 	auth := cmp.Or(spec.Auth, &v1alpha2.AuthSpec{})
 	planes := cmp.Or(spec.TLS, &v1alpha2.EtcdClusterTLS{})
-	need(auth.RootCredentialsSecretRef, resource.PasswordKey(auth.RootPasswordKey))
+	need(auth.RootCredentialsSecretRef, intent.PasswordKey(auth.RootPasswordKey))
 	for _, user := range auth.Users {
-		need(&user.PasswordSecretRef, resource.PasswordKey(user.PasswordKey))
+		need(&user.PasswordSecretRef, intent.PasswordKey(user.PasswordKey))
 	}
 	if c := planes.Client; c != nil {
 		need(c.ServerSecretRef, pki.ChainEntry, pki.PrivateKeyEntry, pki.BundleEntry)
 		need(c.OperatorClientSecretRef, pki.ChainEntry, pki.PrivateKeyEntry)
 		if ca := c.AdditionalCASecretRef; ca != nil {
-			need(&corev1.LocalObjectReference{Name: ca.Name}, resource.CAKey(ca.Key))
+			need(&corev1.LocalObjectReference{Name: ca.Name}, intent.CAKey(ca.Key))
 		}
 	}
 	if planes.Peer != nil {
@@ -206,13 +207,13 @@ func (d *draft) secretData(ctx context.Context, api apiClient, name string) map[
 // checkRoot checks that the operator will be able to authenticate as root. The new cluster inherits the old etcd's users.
 func (d *draft) checkRoot(ctx context.Context, api apiClient, old etcd.Target) {
 	auth := d.cluster.Spec.Auth
-	_, mutual := resource.WantsTLS(d.cluster, resource.ClientPlane)
+	_, mutual := intent.WantsTLS(d.cluster, identity.ClientPlane)
 	switch {
 	case auth == nil || !auth.Enabled:
 		d.refuse("the old etcd has authentication on: set auth.enabled in --file")
 	case auth.RootCredentialsSecretRef != nil:
 		name := auth.RootCredentialsSecretRef.Name
-		password := d.secretData(ctx, api, name)[resource.PasswordKey(auth.RootPasswordKey)]
+		password := d.secretData(ctx, api, name)[intent.PasswordKey(auth.RootPasswordKey)]
 		if len(password) == 0 {
 			return // checkSecrets reports it
 		}
@@ -230,12 +231,12 @@ func (d *draft) checkRoot(ctx context.Context, api apiClient, old etcd.Target) {
 // checkCreation finds what would keep the new cluster from starting.
 func (d *draft) checkCreation(ctx context.Context, api apiClient) {
 	c := d.cluster
-	d.checkName(ctx, api, "Service", resource.HeadlessServiceOf(c), &corev1.Service{})
-	d.checkName(ctx, api, "Service", resource.ClientServiceName(c.Name), &corev1.Service{})
-	d.checkName(ctx, api, "PodDisruptionBudget", resource.DisruptionBudgetName(c.Name), &policyv1.PodDisruptionBudget{})
-	d.checkName(ctx, api, "ConfigMap", resource.ConnectionName(c.Name), &corev1.ConfigMap{})
+	d.checkName(ctx, api, "Service", identity.HeadlessServiceOf(c), &corev1.Service{})
+	d.checkName(ctx, api, "Service", identity.ClientServiceName(c.Name), &corev1.Service{})
+	d.checkName(ctx, api, "PodDisruptionBudget", identity.DisruptionBudgetName(c.Name), &policyv1.PodDisruptionBudget{})
+	d.checkName(ctx, api, "ConfigMap", identity.ConnectionName(c.Name), &corev1.ConfigMap{})
 	for _, plane := range autoPlanes(c) {
-		d.checkName(ctx, api, "Secret", resource.CASecretName(c.Name, plane), &corev1.Secret{})
+		d.checkName(ctx, api, "Secret", identity.CASecretName(c.Name, plane), &corev1.Secret{})
 	}
 	d.checkSecrets(ctx, api)
 	if err := api.Create(ctx, c.DeepCopy(), client.DryRunAll); err != nil {
@@ -244,13 +245,13 @@ func (d *draft) checkCreation(ctx context.Context, api apiClient) {
 }
 
 // autoPlanes returns the planes (client, peer) whose certificates the operator issues.
-func autoPlanes(c *v1alpha2.EtcdCluster) (all []resource.Plane) {
+func autoPlanes(c *v1alpha2.EtcdCluster) (all []identity.Plane) {
 	planes := cmp.Or(c.Spec.TLS, &v1alpha2.EtcdClusterTLS{})
 	if planes.Client != nil && planes.Client.Auto != nil {
-		all = append(all, resource.ClientPlane)
+		all = append(all, identity.ClientPlane)
 	}
 	if planes.Peer != nil && planes.Peer.Auto != nil {
-		all = append(all, resource.PeerPlane)
+		all = append(all, identity.PeerPlane)
 	}
 	return all
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -110,7 +111,7 @@ func (f *copier) findSource(ctx context.Context, endpoints []string) error {
 	var failures []error
 	for _, endpoint := range f.access.urls(endpoints) {
 		target.Endpoint = endpoint
-		if target.TLS == nil && resource.IsSecure(endpoint) {
+		if target.TLS == nil && identity.IsSecure(endpoint) {
 			target.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 		}
 		source := target
@@ -284,7 +285,7 @@ func (f *copier) compare(ctx context.Context, key types.NamespacedName, want etc
 
 func (f *copier) printAddresses(ctx context.Context, key types.NamespacedName) error {
 	addresses := &corev1.ConfigMap{}
-	if err := f.api.get(ctx, key.Namespace, resource.ConnectionName(key.Name), addresses); err != nil {
+	if err := f.api.get(ctx, key.Namespace, identity.ConnectionName(key.Name), addresses); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintf(f.Out, "nothing was written to the old etcd after the snapshot: clients can move to %s\n",

@@ -15,8 +15,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // draftCluster drafts the new EtcdCluster from the old etcd and from --file, and checks it.
@@ -25,7 +26,7 @@ func (f *copier) draftCluster(ctx context.Context, key types.NamespacedName) err
 	spec := &f.cluster.Spec
 	spec.Version = remote.ListedImages(ctx, f.api).NewestOr(upload.VersionFor(f.status.Version))
 	f.inheritOptions(f.readSourcePod(ctx))
-	oldQuota := cmp.Or(f.api.quotaOf(ctx, f.source, f.status), resource.Quota(spec.Options, apiresource.Quantity{}))
+	oldQuota := cmp.Or(f.api.quotaOf(ctx, f.source, f.status), intent.Quota(spec.Options, apiresource.Quantity{}))
 	f.setQuota(max(oldQuota, 2*f.status.DBSize))
 	if f.authentication {
 		f.enableAuth(f.source)
@@ -50,7 +51,7 @@ func (f *copier) draftCluster(ctx context.Context, key types.NamespacedName) err
 func (f *copier) completeTLS() {
 	spec := &f.cluster.Spec
 	given := ptr.Deref(spec.TLS, v1alpha2.EtcdClusterTLS{})
-	if given.Client == nil && (f.authentication || resource.IsSecure(f.source.Endpoint)) {
+	if given.Client == nil && (f.authentication || identity.IsSecure(f.source.Endpoint)) {
 		given.Client = f.enableClientTLS(f.source)
 		spec.TLS = &given
 	}
@@ -59,7 +60,7 @@ func (f *copier) completeTLS() {
 // compareTLS says how the connections of clients have to change.
 func (f *copier) compareTLS() {
 	clients := ptr.Deref(f.cluster.Spec.TLS, v1alpha2.EtcdClusterTLS{}).Client
-	isSecure := resource.IsSecure(f.source.Endpoint)
+	isSecure := identity.IsSecure(f.source.Endpoint)
 	switch {
 	case clients == nil:
 	case !isSecure && !clients.AcceptPlaintext:
@@ -73,16 +74,16 @@ func (f *copier) compareTLS() {
 func (f *copier) compareAccess() {
 	c := f.cluster
 	clients := ptr.Deref(c.Spec.TLS, v1alpha2.EtcdClusterTLS{}).Client
-	hadCertificates := resource.IsSecure(f.source.Endpoint) && f.source.HasCertificate()
-	_, mutual := resource.WantsTLS(c, resource.ClientPlane)
+	hadCertificates := identity.IsSecure(f.source.Endpoint) && f.source.HasCertificate()
+	_, mutual := intent.WantsTLS(c, identity.ClientPlane)
 	switch {
 	case hadCertificates && !mutual && clients.Auto == nil && !c.Spec.ExposeWithoutAuthentication:
 		f.refuse("the old etcd is used with a client certificate, and the new cluster would require none: in --file, set " +
 			"tls.client.operatorClientSecretRef or certManager.operatorClientIssuerRef, or accept that with exposeWithoutAuthentication")
 	case hadCertificates && mutual && clients.Auto != nil && clients.AdditionalCASecretRef == nil:
 		f.note("clients need certificates of the new CA: to accept their present ones, set tls.client.additionalCASecretRef in --file")
-	case resource.StartsIsolated(c):
-		f.note("%s in --file", resource.IsolationNotice(c))
+	case intent.StartsIsolated(c):
+		f.note("%s in --file", intent.IsolationNotice(c))
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // joiner is the command "etcd-migrate join". The operator changes the membership according to spec.join. The command does the rest with
@@ -179,13 +179,13 @@ func (j *joiner) resume(ctx context.Context, args []string) error {
 
 func (j *joiner) resumeAfterJoin(ctx context.Context, args []string) error {
 	switch {
-	case resource.IsJoinGivenUp(j.cluster) && j.mode() != "":
+	case intent.IsJoinGivenUp(j.cluster) && j.mode() != "":
 		return j.reopen(ctx, args)
-	case j.undo && resource.HasJoined(j.cluster):
+	case j.undo && intent.HasJoined(j.cluster):
 		return fmt.Errorf("cannot undo: the migration to %s is complete, and only its members have the current data", j.to)
 	case !j.finish:
 		return j.noOpenJoin()
-	case j.recordText() == "" || !resource.HasJoined(j.cluster):
+	case j.recordText() == "" || !intent.HasJoined(j.cluster):
 		_, err := fmt.Fprintf(j.Out, "EtcdCluster %s is not joining another etcd, so there is nothing to finish.\n", j.to)
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -198,7 +199,7 @@ func (j *joiner) apisixValues() []chartValue {
 	}
 	return []chartValue{
 		host, {"externalEtcd.user", "root"}, {"externalEtcd.existingSecret", secret},
-		{"externalEtcd.secretPasswordKey", resource.PasswordKey(spec.Auth.RootPasswordKey)},
+		{"externalEtcd.secretPasswordKey", intent.PasswordKey(spec.Auth.RootPasswordKey)},
 	}
 }
 

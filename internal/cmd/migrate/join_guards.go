@@ -20,7 +20,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // checkGuards is the preflight check for a chart, operator or script that would interfere with the migration. It runs again before
@@ -191,7 +191,7 @@ func (j *joiner) checkSourceCluster(ctx context.Context) {
 // This also catches a member whose peer URL has changed. Its old URL is no longer listed, so the command would consider the member
 // removed, and stop it before the operator allows that.
 func (j *joiner) checkSameMembers() error {
-	for _, status := range resource.ListedExternalMembers(j.cluster) {
+	for _, status := range intent.ListedExternalMembers(j.cluster) {
 		if !slices.ContainsFunc(j.record.Members, func(m oldMember) bool { return m.is(status) }) {
 			return fmt.Errorf("etcd had no member at %s when the join began: roll back with %s, and begin again", status.PeerURL,
 				j.commandWith("--undo"))
@@ -227,7 +227,7 @@ func (j *joiner) recheckGuards(ctx context.Context) (err error) {
 
 // checkOldHealthy refuses to leave the stage Learn while an old member is down. New voters would raise the quorum.
 func (j *joiner) checkOldHealthy() {
-	for _, m := range resource.ListedExternalMembers(j.cluster) {
+	for _, m := range intent.ListedExternalMembers(j.cluster) {
 		if !m.Healthy {
 			j.refuse(`the old member %s is unhealthy: restart it, or roll back with %s`, m.Name, j.commandWith("--undo"))
 		}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // A Helm upgrade of the old release would restart stopped members, revert the Services, and run a Job that removes the new members.
@@ -43,7 +43,7 @@ func (j *joiner) checkUnlocked(service *corev1.Service) {
 // lockStep returns the step that locks the source. It runs again in --finish, because an upgrade may have broken the lock.
 func (j *joiner) lockStep() []step {
 	switch {
-	case j.record.Source.Kind == kindMachines, resource.HasJoined(j.cluster): // detachServices comes next
+	case j.record.Source.Kind == kindMachines, intent.HasJoined(j.cluster): // detachServices comes next
 		return nil
 	case j.record.Release.Name == "":
 		return []step{{"label the old Services, so that the admission policy protects them", j.lock}}

@@ -21,8 +21,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // podGroup is a group of Pods, as NetworkPolicies see it.
@@ -52,7 +52,7 @@ func (j *joiner) checkNetwork(ctx context.Context) error {
 	}
 	joining := &podGroup{
 		name: "new", namespace: j.cluster.Namespace, labels: j.newLabels(), selector: map[string]string{v1alpha2.LabelCluster: j.cluster.Name},
-		ports: []corev1.ContainerPort{{Name: "peer", ContainerPort: resource.PeerPort}, {Name: "client", ContainerPort: resource.ClientPort}},
+		ports: []corev1.ContainerPort{{Name: "peer", ContainerPort: identity.PeerPort}, {Name: "client", ContainerPort: identity.ClientPort}},
 	}
 	if err := errors.Join(old.read(ctx, j.api), joining.read(ctx, j.api)); err != nil {
 		return err
@@ -60,15 +60,15 @@ func (j *joiner) checkNetwork(ctx context.Context) error {
 	if j.cluster.Spec.NetworkPolicy != nil {
 		joining.policies = nil // the operator's own NetworkPolicy admits the old members
 	}
-	oldPort := s.port("listen-peer-urls", resource.PeerPort)
+	oldPort := s.port("listen-peer-urls", identity.PeerPort)
 	missing := old.missingPolicy(networkingv1.PolicyTypeIngress, joining, oldPort)
 	missing += joining.missingPolicy(networkingv1.PolicyTypeEgress, old, oldPort)
-	missing += joining.missingPolicy(networkingv1.PolicyTypeIngress, old, resource.PeerPort)
-	missing += old.missingPolicy(networkingv1.PolicyTypeEgress, joining, resource.PeerPort)
+	missing += joining.missingPolicy(networkingv1.PolicyTypeIngress, old, identity.PeerPort)
+	missing += old.missingPolicy(networkingv1.PolicyTypeEgress, joining, identity.PeerPort)
 	if operator != nil {
 		from := &podGroup{name: "operator", namespace: operator.Namespace, labels: operator.Labels, selector: operatorLabels}
 		from.readNamespace(ctx, j.api)
-		missing += old.missingPolicy(networkingv1.PolicyTypeIngress, from, s.port("listen-client-urls", resource.ClientPort))
+		missing += old.missingPolicy(networkingv1.PolicyTypeIngress, from, s.port("listen-client-urls", identity.ClientPort))
 	}
 	if missing != "" {
 		const advice = "NetworkPolicies block the join: apply these policies with kubectl, and delete them after the migration\n"
@@ -88,7 +88,7 @@ func (j *joiner) checkClients(ctx context.Context, old, joining *podGroup) error
 	if err := j.api.List(ctx, &pods, client.InNamespace(old.namespace)); err != nil {
 		return fmt.Errorf("list Pods: %w", err)
 	}
-	oldPort := j.old.first().port("listen-client-urls", resource.ClientPort)
+	oldPort := j.old.first().port("listen-client-urls", identity.ClientPort)
 	var blocked []string
 	for _, pod := range pods.Items {
 		if isTerminated(&pod) || j.old.has(&pod) || pod.Labels[v1alpha2.LabelCluster] != "" {
@@ -96,13 +96,13 @@ func (j *joiner) checkClients(ctx context.Context, old, joining *podGroup) error
 		}
 		from := *old // same namespace and policies
 		from.labels = pod.Labels
-		if from.reaches(old, oldPort) && !from.reaches(joining, resource.ClientPort) {
+		if from.reaches(old, oldPort) && !from.reaches(joining, identity.ClientPort) {
 			blocked = append(blocked, pod.Name)
 		}
 	}
 	if len(blocked) > 0 {
 		j.refuse("NetworkPolicies let these Pods reach only the old members: %s; also allow port %d of Pods with the label %s in namespace %s",
-			strings.Join(blocked, ", "), resource.ClientPort, labels.Set(joining.selector), joining.namespace)
+			strings.Join(blocked, ", "), identity.ClientPort, labels.Set(joining.selector), joining.namespace)
 	}
 	return nil
 }

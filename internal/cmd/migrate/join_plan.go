@@ -19,10 +19,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
@@ -35,7 +37,7 @@ type oldEtcd struct {
 	list           etcd.MemberList
 	statuses       []etcd.Status // in the order of the endpoints
 	authentication bool
-	planes         map[resource.Plane]*oldPlane
+	planes         map[identity.Plane]*oldPlane
 	isInOtherJoin  bool
 	release        *helmRelease // nil unless Helm has installed the source
 }
@@ -84,7 +86,7 @@ func (j *joiner) inspect(ctx context.Context) error {
 func (j *joiner) readPods(ctx context.Context) (err error) {
 	if j.record.Source.Kind == kindMachines {
 		j.old.endpoints = strings.Split(j.record.Source.Name, ",")
-		j.note("the machines have to resolve %s and reach these Pods, without NAT", resource.HostIn(j.cluster, "*"))
+		j.note("the machines have to resolve %s and reach these Pods, without NAT", identity.HostIn(j.cluster, "*"))
 		j.note("clients need the address of the new cluster before you stop the machines")
 		return nil
 	}
@@ -125,7 +127,7 @@ func (j *joiner) readAccess(ctx context.Context) (err error) {
 		target.Username = etcd.Root
 		target.Password = etcd.NewSecret(password)
 	}
-	if !resource.IsSecure(target.Endpoint) {
+	if !identity.IsSecure(target.Endpoint) {
 		target.TLS = nil
 		return nil
 	}
@@ -136,7 +138,7 @@ func (j *joiner) findPassword(ctx context.Context) (string, error) {
 	s := j.old.first()
 	if c := j.old.cluster; c != nil && c.Spec.Auth != nil && c.Spec.Auth.RootCredentialsSecretRef != nil {
 		data, err := s.readData(ctx, c.Spec.Auth.RootCredentialsSecretRef.Name, "")
-		return data[resource.PasswordKey(c.Spec.Auth.RootPasswordKey)], err
+		return data[intent.PasswordKey(c.Spec.Auth.RootPasswordKey)], err
 	}
 	text, err := s.readFile(ctx, s.flags["root-password-file"])
 	return cmp.Or(strings.TrimRight(string(text), "\n"), s.flags["root-password"]), err
@@ -241,7 +243,7 @@ func (j *joiner) checkPeerURL(m etcd.Member) {
 		j.refuse(`new members cannot reach %s at %s: run "etcdctl member update %x --peer-urls=URL" with its fully qualified name`,
 			m.Name, m.PeerURLs[0], m.ID)
 	}
-	if resource.IsSecure(m.PeerURLs[0]) != j.old.hasPeerTLS() {
+	if identity.IsSecure(m.PeerURLs[0]) != j.old.hasPeerTLS() {
 		j.refuse("only some old members use peer TLS: complete that change first")
 	}
 }
@@ -259,7 +261,7 @@ func (j *joiner) changesNamespace() bool {
 func (o *oldEtcd) quota() (highest int64) {
 	options, _ := o.first().options()
 	for _, status := range o.statuses {
-		highest = max(highest, cmp.Or(status.DBSizeQuota, resource.Quota(options, apiresource.Quantity{})))
+		highest = max(highest, cmp.Or(status.DBSizeQuota, intent.Quota(options, apiresource.Quantity{})))
 	}
 	return highest
 }
@@ -274,7 +276,7 @@ func (j *joiner) draftCluster(ctx context.Context) error {
 	if versionWithoutProbes.MatchString(spec.Version) {
 		spec.Version = remote.ListedImages(ctx, j.api).NewestOr(upload.VersionFor(spec.Version))
 	}
-	if _, port := splitURL(old.target.Endpoint); port != resource.ClientPort && len(old.pods) > 0 {
+	if _, port := splitURL(old.target.Endpoint); port != identity.ClientPort && len(old.pods) > 0 {
 		spec.ClientService = &v1alpha2.ClientServiceSpec{Port: port} // the old Pod DNS names will resolve to this Service
 	}
 	oldSize := spec.Storage.Size
@@ -328,7 +330,7 @@ func (j *joiner) inheritSpec(ctx context.Context) error {
 	err := j.api.get(ctx, s.pod.Namespace, volume.PersistentVolumeClaim.ClaimName, pvc)
 	spec.Storage = v1alpha2.StorageSpec{
 		Size: pvc.Spec.Resources.Requests[corev1.ResourceStorage], StorageClassName: pvc.Spec.StorageClassName,
-		VolumeAttributesClassName:            resource.AttributesClassOf(pvc),
+		VolumeAttributesClassName:            storage.AttributesClassOf(pvc),
 		PersistentVolumeClaimRetentionPolicy: &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain},
 	}
 	return err
@@ -347,7 +349,7 @@ func (j *joiner) inheritClusterSpec(ctx context.Context) error {
 	}
 	j.note("the operator does not heal the old members during the migration")
 	j.note("schedules, snapshots and application Secrets stay with the old EtcdCluster: recreate them for the new one")
-	if resource.NeedsIsolation(old) && spec.NetworkPolicy == nil {
+	if intent.NeedsIsolation(old) && spec.NetworkPolicy == nil {
 		j.note("a cluster that joins gets no default NetworkPolicy, so all namespaces can connect: set networkPolicy in --file")
 	}
 	if !j.changesNamespace() {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -218,7 +219,7 @@ func (j *joiner) routesToOld(service *corev1.Service) bool {
 	case w.set != nil:
 		template = w.set.Spec.Template.Labels
 	case w.cluster != nil:
-		template = resource.Labels(w.cluster.Name, w.cluster.UID, "member")
+		template = identity.Labels(w.cluster.Name, w.cluster.UID, "member")
 	default:
 		template, _ = labels.ConvertSelectorToLabelsMap(j.record.Source.Name) // set-based selectors yield no labels
 	}

@@ -14,6 +14,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -69,7 +71,7 @@ func (j *joiner) hasNewEndpoints(ctx context.Context, service client.ObjectKey) 
 		return false, fmt.Errorf("list the EndpointSlices of Service %s: %w", service.Name, err)
 	}
 	pods, err := j.readyNewPods(ctx)
-	isClientPort := func(p discoveryv1.EndpointPort) bool { return ptr.Deref(p.Port, 0) == resource.ClientPort }
+	isClientPort := func(p discoveryv1.EndpointPort) bool { return ptr.Deref(p.Port, 0) == identity.ClientPort }
 	isServed := false
 	for _, slice := range all.Items {
 		for _, e := range slice.Endpoints {
@@ -88,7 +90,7 @@ func (j *joiner) hasNewEndpoints(ctx context.Context, service client.ObjectKey) 
 
 // isJoinComplete reports whether --finish has completed. The annotations alone prove nothing: users can edit them.
 func (j *joiner) isJoinComplete() bool {
-	isOver := j.cluster.Spec.Join == nil && resource.HasJoined(j.cluster)
+	isOver := j.cluster.Spec.Join == nil && intent.HasJoined(j.cluster)
 	return isOver && j.cluster.Annotations[annotationJoin] == ""
 }
 
@@ -179,12 +181,12 @@ func (j *joiner) reopen(ctx context.Context, args []string) error {
 		return err
 	}
 	join := &v1alpha2.JoinSpec{ClusterID: j.cluster.Status.ClusterID, Stage: stage}
-	for _, m := range resource.ListedExternalMembers(j.cluster) {
+	for _, m := range intent.ListedExternalMembers(j.cluster) {
 		if m.ClientURL != "" {
 			join.Endpoints = append(join.Endpoints, m.ClientURL)
 		}
 	}
-	join.PeerAutoTLS = resource.StageOf(j.cluster, resource.PeerPlane) == v1alpha2.TLSSelfSigned
+	join.PeerAutoTLS = intent.StageOf(j.cluster, identity.PeerPlane) == v1alpha2.TLSSelfSigned
 	write := func(ctx context.Context) error {
 		return patchObject(ctx, j.api, j.cluster, func(o *v1alpha2.EtcdCluster) { o.Spec.Join = cmp.Or(o.Spec.Join, join) })
 	}

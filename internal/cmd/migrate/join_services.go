@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -73,17 +74,17 @@ func (s oldService) selects(pod labels.Set) bool {
 	return len(s.Selector) > 0 && labels.SelectorFromSet(s.Selector).Matches(pod)
 }
 
-func targetsClientPort(p corev1.ServicePort) bool { return p.TargetPort.IntVal == resource.ClientPort }
+func targetsClientPort(p corev1.ServicePort) bool { return p.TargetPort.IntVal == identity.ClientPort }
 
 // newPorts returns the ports of a Service with the targets that new members have.
 func (s *settings) newPorts(ports []corev1.ServicePort) []corev1.ServicePort {
 	ports = slices.Clone(ports)
 	for i, p := range ports {
 		switch portNumber(p.TargetPort, s.container.Ports) {
-		case s.port("listen-client-urls", resource.ClientPort):
-			ports[i].TargetPort = intstr.FromInt32(resource.ClientPort)
-		case s.port("listen-metrics-urls", resource.MetricsPort):
-			ports[i].TargetPort = intstr.FromInt32(resource.MetricsPort)
+		case s.port("listen-client-urls", identity.ClientPort):
+			ports[i].TargetPort = intstr.FromInt32(identity.ClientPort)
+		case s.port("listen-metrics-urls", identity.MetricsPort):
+			ports[i].TargetPort = intstr.FromInt32(identity.MetricsPort)
 		}
 	}
 	return ports
@@ -101,7 +102,7 @@ func portNumber(port intstr.IntOrString, declared []corev1.ContainerPort) int32 
 // newLabels returns the labels that the Pods of the new members will have.
 func (j *joiner) newLabels() map[string]string {
 	added := cmp.Or(j.cluster.Spec.AdditionalMetadata, &v1alpha2.AdditionalMetadata{})
-	return merged(added.Labels, resource.Labels(j.cluster.Name, j.cluster.UID, "member"))
+	return merged(added.Labels, identity.Labels(j.cluster.Name, j.cluster.UID, "member"))
 }
 
 func (j *joiner) checkSelector(s oldService, all []corev1.Pod) {
@@ -122,7 +123,7 @@ func (j *joiner) checkService(s oldService, kind corev1.ServiceType) {
 			who = "there is only one name, so each client that uses it"
 		}
 		j.note("the Pod DNS names of Service %s will resolve to Service %s; %s pauses for up to %.0f s, and loses leases with a shorter TTL. "+
-			"Point such clients to a ClusterIP Service first", s.Name, resource.ClientServiceName(j.cluster.Name), who, defaultDNSWait.Seconds())
+			"Point such clients to a ClusterIP Service first", s.Name, identity.ClientServiceName(j.cluster.Name), who, defaultDNSWait.Seconds())
 		return
 	}
 	for _, m := range j.old.list.Members {
@@ -187,14 +188,14 @@ func (j *joiner) addressHolder(index int) *corev1.Service {
 
 // addOwnerReference adds an ownerReference to the new EtcdCluster, so that o is garbage-collected with it.
 func (j *joiner) addOwnerReference(o client.Object) {
-	resource.AddOwner(o, v1alpha2.GroupVersion.WithKind("EtcdCluster"), j.cluster)
+	identity.AddOwner(o, v1alpha2.GroupVersion.WithKind("EtcdCluster"), j.cluster)
 }
 
 // moveAcrossNamespaces routes a Service to another namespace. A selector cannot do that, so the Service becomes an ExternalName, and holder
 // takes over its cluster IP.
 func (j *joiner) moveAcrossNamespaces(ctx context.Context, s oldService, holder *corev1.Service) error {
 	err := j.patchService(ctx, s, func(o *corev1.Service) {
-		name := fmt.Sprintf("%s.%s.svc.%s", resource.ClientServiceName(j.cluster.Name), j.cluster.Namespace, j.record.Domain)
+		name := fmt.Sprintf("%s.%s.svc.%s", identity.ClientServiceName(j.cluster.Name), j.cluster.Namespace, j.record.Domain)
 		o.Spec.Type = corev1.ServiceTypeExternalName
 		o.Spec.ExternalName = name
 		setAddresses(o, nil)
@@ -256,7 +257,7 @@ func (j *joiner) restoreServices(ctx context.Context) error {
 func (j *joiner) restoreService(ctx context.Context, s oldService, holder *corev1.Service) error {
 	existing := &corev1.Service{}
 	err := j.api.Get(ctx, client.ObjectKeyFromObject(holder), existing)
-	if err == nil && resource.HasOwner(existing, j.cluster.UID) {
+	if err == nil && identity.HasOwner(existing, j.cluster.UID) {
 		err = j.api.Delete(ctx, existing)
 	}
 	if client.IgnoreNotFound(err) != nil {
@@ -285,7 +286,7 @@ func (j *joiner) podDNSSlice(s oldService) *discoveryv1.EndpointSlice {
 // redirectPodDNS points the DNS names of stopped members, such as etcd-2.etcd-headless, to the new client Service's stable cluster IP.
 func (j *joiner) redirectPodDNS(ctx context.Context, stopped []oldMember) error {
 	clients := &corev1.Service{}
-	if err := j.api.get(ctx, j.cluster.Namespace, resource.ClientServiceName(j.cluster.Name), clients); err != nil {
+	if err := j.api.get(ctx, j.cluster.Namespace, identity.ClientServiceName(j.cluster.Name), clients); err != nil {
 		return err
 	}
 	var endpoints []discoveryv1.Endpoint
@@ -320,7 +321,7 @@ func (j *joiner) writePodDNSSlice(ctx context.Context, s oldService, endpoints [
 	if err := j.api.get(ctx, slice.Namespace, s.Name, service); err != nil {
 		return err
 	}
-	resource.AddOwner(slice, corev1.SchemeGroupVersion.WithKind("Service"), service)
+	identity.AddOwner(slice, corev1.SchemeGroupVersion.WithKind("Service"), service)
 	slice.Labels = map[string]string{discoveryv1.LabelServiceName: s.Name, discoveryv1.LabelManagedBy: "etcd-migrate"}
 	slice.AddressType = discoveryv1.AddressTypeIPv4
 	slice.Endpoints = endpoints

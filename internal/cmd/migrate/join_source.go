@@ -18,7 +18,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // The kinds of a joinSource.
@@ -101,7 +102,7 @@ func (j *joiner) readWorkload(ctx context.Context) (w workload, err error) {
 	case kindCluster:
 		w.cluster = &v1alpha2.EtcdCluster{}
 		err = j.api.get(ctx, source.Namespace, source.Name, w.cluster)
-		selector = labels.SelectorFromSet(resource.MemberPodLabels(w.cluster.UID))
+		selector = labels.SelectorFromSet(identity.MemberPodLabels(w.cluster.UID))
 	case kindPods:
 		selector, err = labels.Parse(source.Name)
 	}
@@ -169,7 +170,7 @@ func (j *joiner) shrink(ctx context.Context, replicas int32) error {
 	err := patchObject(ctx, j.api, set, func(o *appsv1.StatefulSet) {
 		switch current := ptr.Deref(o.Spec.Replicas, 1); {
 		case current <= replicas:
-		case resource.HasJoined(j.cluster):
+		case intent.HasJoined(j.cluster):
 			refusal = j.runningAgainError(current)
 		case current > replicas+1:
 			refusal = errScaledUp

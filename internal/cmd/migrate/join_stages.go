@@ -17,6 +17,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -261,7 +262,7 @@ func (j *joiner) awaitMachines(ctx context.Context) error {
 	if err := j.setStage(ctx, v1alpha2.JoinOwn); err != nil {
 		return err
 	}
-	fmt.Fprintf(j.Out, "     first give the clients the addresses in ConfigMap %s\n", resource.ConnectionName(j.cluster.Name))
+	fmt.Fprintf(j.Out, "     first give the clients the addresses in ConfigMap %s\n", identity.ConnectionName(j.cluster.Name))
 	var asked oldMember
 	return j.await(ctx, func() (bool, error) {
 		i := slices.IndexFunc(j.record.Members, func(m oldMember) bool { return j.statusOf(m).Role != v1alpha2.MemberRoleUnlisted })

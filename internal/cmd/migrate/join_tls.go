@@ -19,6 +19,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/textfile"
@@ -38,7 +39,7 @@ type oldPlane struct {
 	renewed  bool                  // cert-manager renews the Secret with the key
 }
 
-func (o *oldEtcd) hasPeerTLS() bool { return resource.IsSecure(o.list.Members[0].PeerURLs[0]) }
+func (o *oldEtcd) hasPeerTLS() bool { return identity.IsSecure(o.list.Members[0].PeerURLs[0]) }
 
 func (j *joiner) hasSelfSignedPeers() bool {
 	s := j.old.first()
@@ -56,7 +57,7 @@ func (j *joiner) readCertificates(ctx context.Context) error {
 		return errors.New("the old members would accept no new member: they have self-signed certificates that cannot sign others " +
 			`(the official operator's default); copy the data with "etcd-migrate from"`)
 	}
-	j.old.planes = map[resource.Plane]*oldPlane{resource.ClientPlane: clients, resource.PeerPlane: peers}
+	j.old.planes = map[identity.Plane]*oldPlane{identity.ClientPlane: clients, identity.PeerPlane: peers}
 	return nil
 }
 
@@ -155,7 +156,7 @@ func (p *oldPlane) tryKey(key []byte, from string) {
 // secureAccess gives target the old CA and, if members require one, a short-lived certificate for root.
 func (j *joiner) secureAccess(target *etcd.Target) error {
 	j.access.printWarnings(j.ErrOut)
-	p, s := j.old.planes[resource.ClientPlane], j.old.first()
+	p, s := j.old.planes[identity.ClientPlane], j.old.first()
 	switch {
 	case s.isOn("auto-tls") && s.flags["cert-file"] == "":
 		return errors.New("the old members run with --auto-tls, so the operator cannot verify them: give them CA-signed certificates first")
@@ -187,7 +188,7 @@ func (p *oldPlane) trustsCA() bool {
 func (j *joiner) draftTLS() {
 	old, spec := &j.old, &j.cluster.Spec
 	switch {
-	case resource.IsSecure(old.target.Endpoint):
+	case identity.IsSecure(old.target.Endpoint):
 		j.draftClientTLS()
 	case old.authentication:
 		j.enableClientTLS(old.target)
@@ -204,7 +205,7 @@ func (j *joiner) draftTLS() {
 }
 
 func (j *joiner) draftClientTLS() {
-	p := j.old.planes[resource.ClientPlane]
+	p := j.old.planes[identity.ClientPlane]
 	spec := &j.cluster.Spec
 	flags := j.old.first().flags
 	clients := j.enableClientTLS(j.old.target)
@@ -226,7 +227,7 @@ func (j *joiner) draftClientTLS() {
 
 // certifiedHosts returns the SANs of the old server certificates. Pod DNS names are replaced by a wildcard.
 func (o *oldEtcd) certifiedHosts() (hosts []string) {
-	for _, chain := range o.planes[resource.ClientPlane].chains {
+	for _, chain := range o.planes[identity.ClientPlane].chains {
 		names := slices.Clone(chain[0].DNSNames)
 		for _, ip := range chain[0].IPAddresses {
 			names = append(names, ip.String())
@@ -247,20 +248,20 @@ func (o *oldEtcd) certifiedHosts() (hosts []string) {
 // checkTLS refuses a new cluster that the old members or their clients would not accept.
 func (j *joiner) checkTLS(ctx context.Context) {
 	planes := cmp.Or(j.cluster.Spec.TLS, &v1alpha2.EtcdClusterTLS{})
-	switch secured := resource.IsSecure(j.old.target.Endpoint); {
+	switch secured := identity.IsSecure(j.old.target.Endpoint); {
 	case planes.Client == nil:
 		if secured {
 			j.refuse("the clients use TLS: set tls.client in --file")
 		}
 	case secured:
-		j.checkIssuer(ctx, resource.ClientPlane, planes.Client.ServerSecretRef, j.old.certifiedHosts())
+		j.checkIssuer(ctx, identity.ClientPlane, planes.Client.ServerSecretRef, j.old.certifiedHosts())
 	case !planes.Client.AcceptPlaintext:
 		j.refuse("the clients use no TLS: set tls.client.acceptPlaintext in --file")
 	}
 	if (planes.Peer != nil) != (j.old.hasPeerTLS() && !j.hasSelfSignedPeers()) {
 		j.refuse("old and new members need the same kind of peer TLS: change tls.peer after the migration")
 	} else if planes.Peer != nil {
-		j.checkIssuer(ctx, resource.PeerPlane, planes.Peer.SecretRef, nil)
+		j.checkIssuer(ctx, identity.PeerPlane, planes.Peer.SecretRef, nil)
 	}
 }
 
@@ -270,12 +271,12 @@ const caRotationMargin = 7 * 24 * time.Hour
 const otherIssuer = "set spec.tls in --file to certificates or issuers of the old CAs"
 
 // checkIssuer checks that the new certificates of a plane come from the old CA. secret is nil unless the user provides them.
-func (j *joiner) checkIssuer(ctx context.Context, plane resource.Plane, secret *corev1.LocalObjectReference, hosts []string) {
+func (j *joiner) checkIssuer(ctx context.Context, plane identity.Plane, secret *corev1.LocalObjectReference, hosts []string) {
 	p, flags := j.old.planes[plane], j.old.first().flags
 	switch {
 	case secret != nil:
 		need := pki.Need{
-			Names: append(hosts, resource.HostIn(j.cluster, "*")), Usages: pki.ServerUsages(plane == resource.PeerPlane),
+			Names: append(hosts, identity.HostIn(j.cluster, "*")), Usages: pki.ServerUsages(plane == identity.PeerPlane),
 			Bundle: p.roots, Now: j.now(),
 		}
 		if _, err := pki.Check("Secret "+secret.Name, j.secretData(ctx, j.api, secret.Name), need); err != nil {
@@ -286,7 +287,7 @@ func (j *joiner) checkIssuer(ctx context.Context, plane resource.Plane, secret *
 	case p.ca == nil && p.keyError != nil:
 		j.refuse("%v", p.keyError)
 	case p.ca == nil:
-		keyFlags := map[resource.Plane]string{resource.ClientPlane: "--ca-key", resource.PeerPlane: "--peer-cacert and --peer-ca-key"}
+		keyFlags := map[identity.Plane]string{identity.ClientPlane: "--ca-key", identity.PeerPlane: "--peer-cacert and --peer-ca-key"}
 		j.refuse("the key of the CA for %s connections is unknown: add %s, or %s", plane, keyFlags[plane], otherIssuer)
 	case !p.trustsCA(), flags[string(plane)+"-cert-allowed-cn"]+flags[string(plane)+"-cert-allowed-hostname"] != "":
 		j.refuse("the old members require another CA, or a specific CN or hostname, in %s certificates: %s", plane, otherIssuer)
@@ -296,14 +297,14 @@ func (j *joiner) checkIssuer(ctx context.Context, plane resource.Plane, secret *
 }
 
 // checkCACopy checks that the operator can safely issue certificates from a copy of the old CA.
-func (j *joiner) checkCACopy(plane resource.Plane) {
+func (j *joiner) checkCACopy(plane identity.Plane) {
 	p := j.old.planes[plane]
 	ca := p.ca.Certificate()
-	j.note("Secret %s gets a copy of the old CA, with the key from %s", resource.CASecretName(j.cluster.Name, plane), p.keyFrom)
+	j.note("Secret %s gets a copy of the old CA, with the key from %s", identity.CASecretName(j.cluster.Name, plane), p.keyFrom)
 	switch end := pki.LastRenewal(ca); {
 	case j.now().Add(caRotationMargin).After(end):
 		j.refuse("the CA for %s connections expires so soon that the operator would rotate it during the migration: %s", plane, otherIssuer)
-	case plane == resource.PeerPlane:
+	case plane == identity.PeerPlane:
 	case !bytes.Equal(ca.RawIssuer, ca.RawSubject):
 		j.refuse("the old CA is an intermediate CA, and clients that know only its root would reject the new members: %s", otherIssuer)
 	case p.renewed:
@@ -320,11 +321,11 @@ func (j *joiner) addCASecrets() (err error) {
 		if p.ca == nil {
 			continue // the old members use no TLS for this traffic
 		}
-		secret := resource.CertificateSecret(j.cluster, resource.CASecretName(j.cluster.Name, plane), "")
+		secret := resource.CertificateSecret(j.cluster, identity.CASecretName(j.cluster.Name, plane), "")
 		if secret.Data, err = p.ca.Data(pki.NewBundle(p.ca.Certificate())); err != nil {
 			return err
 		}
-		if plane == resource.ClientPlane {
+		if plane == identity.ClientPlane {
 			secret.Annotations = merged(secret.Annotations, map[string]string{pki.AnnotationCopiedCA: pki.Fingerprint(p.ca.Certificate())})
 		}
 		j.secrets[secret.Name] = secret

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // runUndo is --undo.
@@ -112,7 +112,7 @@ func (j *joiner) switchClientsBack(ctx context.Context) error {
 func (j *joiner) dropProtection(ctx context.Context) error {
 	return patchObject(ctx, j.api, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
 		if o.Spec.Join != nil && (o.Spec.Join.Stage == v1alpha2.JoinLeave || j.isUnstarted()) {
-			resource.GiveUpData(&o.Spec)
+			storage.GiveUpData(&o.Spec)
 		}
 	})
 }

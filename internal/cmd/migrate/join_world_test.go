@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -217,7 +218,7 @@ func (w *joinWorld) objects() map[string]string {
 				s.Data, s.Annotations = nil, nil // random
 			}
 			text, err := yaml.Marshal(o)
-			if (!isGone || !resource.HasOwner(o, "new")) && !strings.HasSuffix(o.GetName(), "-endpoints") {
+			if (!isGone || !identity.HasOwner(o, "new")) && !strings.HasSuffix(o.GetName(), "-endpoints") {
 				all[fmt.Sprintf("%T %s", o, client.ObjectKeyFromObject(o))] = string(text)
 			}
 			return err

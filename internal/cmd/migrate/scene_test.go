@@ -23,9 +23,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // scene has the objects and the etcd that a joinWorld begins with. By default, they look like a release of the Bitnami chart.
@@ -154,7 +154,7 @@ func (s *scene) useBarePods(group string, paused bool) {
 }
 
 func useOwnCluster(s *scene) {
-	s.source, s.to, s.pod.Labels = "shop/etcdcluster/etcd", "store/main", merged(s.pod.Labels, resource.MemberPodLabels("own"))
+	s.source, s.to, s.pod.Labels = "shop/etcdcluster/etcd", "store/main", merged(s.pod.Labels, identity.MemberPodLabels("own"))
 	s.more = append(s.more, parsed[v1alpha2.EtcdCluster](s.t, `{metadata: {name: etcd, namespace: shop, uid: own},
   spec: {deletionProtection: true, auth: {enabled: true, rootCredentialsSecretRef: {name: etcd, key: etcd-root-password}}},
   status: {conditions: [{type: Ready, status: "True"}]}}`))

@@ -20,7 +20,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // settings are the effective flags of the etcd in a Pod, from its environment, command line and configuration file.
@@ -34,7 +35,7 @@ type settings struct {
 
 // readSettings reads the environment, the arguments and the configuration file of etcd.
 func (api apiClient) readSettings(ctx context.Context, pod *corev1.Pod) (*settings, error) {
-	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return strings.HasSuffix(c.Name, resource.EtcdContainer) })
+	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return strings.HasSuffix(c.Name, memberpod.EtcdContainer) })
 	s := &settings{api: api, pod: pod, container: &pod.Spec.Containers[max(i, 0)], flags: map[string]string{}}
 	variables, err := s.readVariables(ctx)
 	if err != nil {
@@ -212,8 +213,8 @@ func (s *settings) options() (options *v1alpha2.EtcdOptions, lost []string) {
 			command = append(command, "--"+name+"="+s.flags[name])
 		}
 	}
-	options, lost = resource.ParseOptions(&corev1.Pod{Spec: corev1.PodSpec{
-		Containers: []corev1.Container{{Name: resource.EtcdContainer, Command: command}},
+	options, lost = memberpod.ParseOptions(&corev1.Pod{Spec: corev1.PodSpec{
+		Containers: []corev1.Container{{Name: memberpod.EtcdContainer, Command: command}},
 	}})
 	for i := range lost {
 		lost[i], _, _ = strings.Cut(lost[i], "=")
@@ -243,7 +244,7 @@ func (s *settings) offersPlaintext() bool {
 func (s *settings) endpoint() string {
 	spec, host := s.pod.Spec, s.pod.Status.PodIP
 	if spec.Hostname != "" && spec.Subdomain != "" {
-		host = resource.Host(spec.Hostname, spec.Subdomain, s.pod.Namespace)
+		host = identity.Host(spec.Hostname, spec.Subdomain, s.pod.Namespace)
 	}
 	for one := range strings.SplitSeq(s.flags["advertise-client-urls"], ",") {
 		if advertised, _ := splitURL(one); strings.HasPrefix(advertised, host+".") {
@@ -254,5 +255,5 @@ func (s *settings) endpoint() string {
 	if strings.Contains(s.flags["listen-client-urls"], "https:") {
 		scheme = "https://"
 	}
-	return scheme + net.JoinHostPort(host, strconv.Itoa(int(s.port("listen-client-urls", resource.ClientPort))))
+	return scheme + net.JoinHostPort(host, strconv.Itoa(int(s.port("listen-client-urls", identity.ClientPort))))
 }

@@ -13,8 +13,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 var (
@@ -35,7 +36,7 @@ func check(s *Source, statuses map[string]probeResult, force bool) (reasons []st
 			"snapshot instead")
 	}
 	reasons = append(reasons, s.conflicts...)
-	if name := resource.ClientServiceName(s.name()); s.clientService() == name || s.StatefulSet.Spec.ServiceName == name {
+	if name := identity.ClientServiceName(s.name()); s.clientService() == name || s.StatefulSet.Spec.ServiceName == name {
 		refuse("the operator needs the name of Service %s for its own client Service: rename the existing Service first", name)
 	}
 	if s.manager != "" && !force {
@@ -64,7 +65,7 @@ func (s *Source) runningVersion() string {
 	if len(s.Pods) == 0 {
 		return ""
 	}
-	return cmp.Or(s.Running, resource.VersionOf(&s.Pods[0]))
+	return cmp.Or(s.Running, memberpod.VersionOf(&s.Pods[0]))
 }
 
 // checkDesiredVersion returns why the new cluster cannot have the version in --version or, without that flag, the
@@ -169,16 +170,16 @@ func checkPod(s *Source, pod *corev1.Pod, running string) (reasons []string) {
 	if !kube.IsReady(pod) {
 		refuse("is not ready: repair it first")
 	}
-	startsEtcd := resource.IsInheritedPod(pod)
+	startsEtcd := memberpod.IsInheritedPod(pod)
 	switch c := pod.Spec.Containers[0]; {
-	case len(pod.Spec.Containers) != 1 || c.Name != resource.EtcdContainer:
+	case len(pod.Spec.Containers) != 1 || c.Name != memberpod.EtcdContainer:
 		refuse("has other containers than etcd, which new members would lack: remove them first")
 	case !startsEtcd:
 		through := append(slices.Clone(c.Command), "the entrypoint of its image")[0]
 		refuse("starts etcd through %s, which hides its flags: set the command of the container to etcd first, or move the data with a "+
 			"snapshot", through)
 	}
-	if version := cmp.Or(running, resource.VersionOf(pod)); version != "" && !etcdVersion.MatchString(version) {
+	if version := cmp.Or(running, memberpod.VersionOf(pod)); version != "" && !etcdVersion.MatchString(version) {
 		refuse("runs etcd %s, which the operator does not support: change to etcd 3.5.11 or a later release first, or move the data with a "+
 			"snapshot", version)
 	}

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // sourceOperator describes one of the two operators that clusters can be migrated from. Both run their clusters as StatefulSets.
@@ -60,7 +60,7 @@ type dataLocation struct {
 // dataOf returns where the member of a Pod keeps its data. found is true only if the data is on a PersistentVolumeClaim, either at its
 // root or in a directory directly below the root.
 func (s *Source) dataOf(pod *corev1.Pod) (at dataLocation, found bool) {
-	etcd := cmp.Or(resource.DataDirOfPod(pod), s.variable("ETCD_DATA_DIR"))
+	etcd := cmp.Or(memberpod.DataDirOfPod(pod), s.variable("ETCD_DATA_DIR"))
 	for _, mount := range pod.Spec.Containers[0].VolumeMounts {
 		i := slices.IndexFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && v.PersistentVolumeClaim != nil })
 		below, err := filepath.Rel(mount.MountPath, etcd)

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // migration replaces the source operator's objects for one cluster (source) with those of this operator (target).
@@ -305,7 +306,7 @@ func (m *migration) movePods(ctx context.Context) error {
 		err := patchObject(ctx, m, m.source.PVCs[i].DeepCopy(), func(o *corev1.PersistentVolumeClaim) {
 			o.SetLabels(merged(o.GetLabels(), memberLabels(m.source.name(), member.Name)))
 			resource.MarkInheritedPVC(member, &m.source.Pods[i], o)
-			resource.ApplyRetention(c, o)
+			storage.ApplyRetention(c, o)
 		})
 		if client.IgnoreNotFound(err) != nil { // the operator replaces a member whose volume is lost
 			return err

@@ -12,8 +12,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdflags"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // Annotations of an EtcdMember that name its data directory on the volume, and the headless Service that gives it its DNS name.
@@ -40,7 +42,7 @@ func translate(s *Source) *Target {
 		APIVersion: v1alpha2.GroupVersion.String(), Kind: "EtcdCluster",
 		Namespace: s.namespace(), Name: s.name(),
 		Spec: v1alpha2.EtcdClusterSpec{
-			Replicas: new(int32(len(s.Pods))), Version: s.runningVersion(), Storage: storage(s), Resources: pod.Spec.Containers[0].Resources,
+			Replicas: new(int32(len(s.Pods))), Version: s.runningVersion(), Storage: storageOf(s), Resources: pod.Spec.Containers[0].Resources,
 			TLS: translateTLS(s), AdditionalMetadata: addedMetadata(template), Affinity: affinity(&template.Spec),
 			Tolerations:               template.Spec.Tolerations,
 			TopologySpreadConstraints: template.Spec.TopologySpreadConstraints, PriorityClassName: template.Spec.PriorityClassName,
@@ -54,12 +56,12 @@ func translate(s *Source) *Target {
 	if name := template.Spec.SchedulerName; name != corev1.DefaultSchedulerName {
 		c.Spec.SchedulerName = name
 	}
-	options, other := resource.ParseOptions(pod)
+	options, other := memberpod.ParseOptions(pod)
 	c.Spec.Options = options
 	if len(other) > 0 {
 		t.Notes = append(t.Notes, "members lose these flags when they restart: "+strings.Join(other, " ")+extraArgsAdvice(other))
 	}
-	if resource.IsSelfSigned(pod) {
+	if memberpod.IsSelfSigned(pod) {
 		t.Notes = append(t.Notes, "members encrypt their connections, but do not verify each other; to change that, set spec.tls.peer later")
 	}
 	if desired, found, _ := unstructured.NestedInt64(s.Cluster.Object, "spec", "replicas"); found && int(desired) != len(s.Pods) {
@@ -84,7 +86,7 @@ func translate(s *Source) *Target {
 		c.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: s.rootSecret()}}
 	}
 	c.Spec.Version = cmp.Or(s.Version, c.Spec.Version) // members get it after the migration, like any other change
-	t.Notes = slices.Concat(t.Notes, s.warnings, changedLabels(template.Labels, c.Name), spaceWarnings(resource.QuotaOfPod(pod), &c.Spec))
+	t.Notes = slices.Concat(t.Notes, s.warnings, changedLabels(template.Labels, c.Name), spaceWarnings(memberpod.QuotaOfPod(pod), &c.Spec))
 	t.translateBackups(s)
 	return t
 }
@@ -127,10 +129,10 @@ func translateMember(s *Source, c *v1alpha2.EtcdCluster, pod *corev1.Pod) *v1alp
 			PVCName: data.pvc, Version: c.Spec.Version, Replicas: 1,
 		},
 	}
-	if data.pvc != resource.PVCName(pod.Name) {
+	if data.pvc != identity.PVCName(pod.Name) {
 		m.Spec.ClaimName = data.pvc
 	}
-	tls := v1alpha2.EtcdMemberTLS{PeerAutoTLS: resource.IsSelfSigned(pod)}
+	tls := v1alpha2.EtcdMemberTLS{PeerAutoTLS: memberpod.IsSelfSigned(pod)}
 	if c.Spec.TLS != nil && c.Spec.TLS.Client != nil {
 		tls.ClientServerSecretRef = c.Spec.TLS.Client.ServerSecretRef
 		tls.ClientMTLS = c.Spec.TLS.Client.OperatorClientSecretRef != nil
@@ -181,20 +183,20 @@ func memberLabels(cluster, member string) map[string]string {
 }
 
 func initialCluster(s *Source) string {
-	var peers []resource.Peer
+	var peers []identity.Peer
 	for _, m := range s.Etcd.Members {
-		peers = append(peers, resource.Peer{Name: m.Name, URL: m.PeerURLs[0]})
+		peers = append(peers, identity.Peer{Name: m.Name, URL: m.PeerURLs[0]})
 	}
-	return resource.InitialCluster(peers...)
+	return identity.InitialCluster(peers...)
 }
 
-// storage returns the size and class of the first volume. The source operator kept volumes when a cluster was deleted,
+// storageOf returns the size and class of the first volume. The source operator kept volumes when a cluster was deleted,
 // so the new EtcdCluster retains them too.
-func storage(s *Source) v1alpha2.StorageSpec {
+func storageOf(s *Source) v1alpha2.StorageSpec {
 	pvc := s.PVCs[0]
 	return v1alpha2.StorageSpec{
 		Size: pvc.Spec.Resources.Requests[corev1.ResourceStorage], StorageClassName: pvc.Spec.StorageClassName,
-		VolumeAttributesClassName: resource.AttributesClassOf(&pvc),
+		VolumeAttributesClassName: storage.AttributesClassOf(&pvc),
 		PersistentVolumeClaimRetentionPolicy: &v1alpha2.PersistentVolumeClaimRetentionPolicy{
 			WhenDeleted: v1alpha2.VolumeRetain, WhenScaled: v1alpha2.VolumeRetain,
 		},
@@ -255,7 +257,7 @@ func hasOwnImage(s *Source) bool {
 	containers, _, _ := unstructured.NestedSlice(s.Cluster.Object, "spec", "podTemplate", "spec", "containers")
 	return slices.ContainsFunc(containers, func(container any) bool {
 		fields, _ := container.(map[string]any)
-		return fields["name"] == resource.EtcdContainer && fields["image"] != nil
+		return fields["name"] == memberpod.EtcdContainer && fields["image"] != nil
 	})
 }
 
@@ -278,7 +280,7 @@ func addedMetadata(template *corev1.PodTemplateSpec) *v1alpha2.AdditionalMetadat
 
 // changedLabels returns a note for each label of the Pods to which the operator gives another value.
 func changedLabels(before map[string]string, cluster string) (notes []string) {
-	after := merged(memberLabels(cluster, ""), resource.MemberPodLabels(""))
+	after := merged(memberLabels(cluster, ""), identity.MemberPodLabels(""))
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		if value, isOwn := after[key]; isOwn && value != before[key] {
 			notes = append(notes, fmt.Sprintf("the label %s of the Pods changes from %q to %q: update the selectors that use it",

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // undoSteps returns the steps of --undo, which gives a cluster back to the source operator. The StatefulSet adopts its Pods without a
@@ -101,7 +101,7 @@ func (m *migration) checkSamePods(ctx context.Context) error {
 		if client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("get Pod %s: %w", pod.Name, err)
 		}
-		if err == nil && !resource.IsInheritedPod(current) {
+		if err == nil && !memberpod.IsInheritedPod(current) {
 			return fmt.Errorf("%s has a new Pod since the migration, which the earlier StatefulSet cannot adopt: %s", pod.Name, cannotUndoAdvice)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // promote runs the command, with an operator that promotes at once. It returns the output, and whether the standby was promoted.
@@ -21,7 +21,7 @@ func promote(t *testing.T, st testEnv, status v1alpha2.StandbyStatus, flags stri
 	status.Comparison = cmp.Or(status.Comparison, &v1alpha2.StandbyComparison{})
 	o.Spec.Standby, o.Status = true, v1alpha2.EtcdClusterStatus{Standby: &status, TLS: o.Status.TLS}
 	st.onGet = func(read client.Object) {
-		if got, ok := read.(*v1alpha2.EtcdCluster); ok && resource.AsksForPromotion(got) {
+		if got, ok := read.(*v1alpha2.EtcdCluster); ok && intent.AsksForPromotion(got) {
 			got.Status.RestoredFrom = status.Reached
 			meta.SetStatusCondition(&got.Status.Conditions, metav1.Condition{Type: v1alpha2.ConditionAvailable, Status: metav1.ConditionTrue})
 		}
@@ -31,7 +31,7 @@ func promote(t *testing.T, st testEnv, status v1alpha2.StandbyStatus, flags stri
 		if err := kube.Get(t.Context(), client.ObjectKeyFromObject(o), got); err != nil || !got.Spec.Standby {
 			t.Errorf("the spec contradicts the manifest: %+v, %v", got.Spec, err)
 		}
-		isPromoted = resource.AsksForPromotion(got)
+		isPromoted = intent.AsksForPromotion(got)
 	}
 	out, err := st.run(t, strings.Fields("promote demo "+flags)...)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // restoredManifest returns the cluster that "restore copy" prints, and the output with its notes.
@@ -44,7 +44,7 @@ func TestARestoreRequiresCertificatesIfTheSettingsOfItsSourceAreUnknown(t *testi
 		"a standby":           {withRecord(t, "demo", nil), "--standby" + fromBucket},
 	} {
 		c, out := restoredManifest(t, tc.env, tc.flags)
-		if resource.AllowsAnonymousClients(c) || c.Spec.ExposeWithoutAuthentication || !strings.Contains(out, "clients need certificates") {
+		if intent.AllowsAnonymousClients(c) || c.Spec.ExposeWithoutAuthentication || !strings.Contains(out, "clients need certificates") {
 			t.Errorf("%s:\n%s", name, out)
 		}
 	}

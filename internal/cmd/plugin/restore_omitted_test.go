@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive/archivetest"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store/storetest"
@@ -16,7 +16,7 @@ import (
 const customized = "{env: [{name: TOKEN, value: swordfish}], extraArgs: {enable-pprof: swordfish}}"
 
 func TestARestoreNamesTheValuesThatTheArchiveLeavesOut(t *testing.T) {
-	recorded := resource.ArchivedSpec(&v1alpha2.EtcdCluster{Spec: *recordedSpec(t, customized)})
+	recorded := intent.ArchivedSpec(&v1alpha2.EtcdCluster{Spec: *recordedSpec(t, customized)})
 	if strings.Contains(string(recorded), "swordfish") {
 		t.Errorf("the archive gets %s", recorded)
 	}

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 func TestRestoreGivesAWaitingClusterItsSnapshot(t *testing.T) {
@@ -27,13 +27,13 @@ func TestRestoreGivesAWaitingClusterItsSnapshot(t *testing.T) {
 		if _, err := env.run(t, strings.Fields("restore back --from now "+flags)...); err != nil {
 			t.Fatal(err)
 		}
-		if from := resource.RestoreOf(c); (from.SnapshotRef != nil && from.Upload == nil) != decides {
+		if from := intent.RestoreOf(c); (from.SnapshotRef != nil && from.Upload == nil) != decides {
 			t.Errorf("%q: the cluster starts from %+v", flags, from)
 		}
 		if c.Spec.Bootstrap.Restore.Upload == nil || c.Spec.Version != "" {
 			t.Errorf("%q: the spec has changed: %+v", flags, c.Spec)
 		}
-		if got := resource.WantedVersion(c); (got == "3.7.3") != strings.Contains(flags, "--version") {
+		if got := intent.WantedVersion(c); (got == "3.7.3") != strings.Contains(flags, "--version") {
 			t.Errorf("%q: the cluster starts with etcd %s", flags, got)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // upgrading returns a cluster that is being upgraded from 3.6.16 to 3.7.3. The first n followers already run the new version. Other
@@ -22,7 +22,7 @@ func upgrading(n int) *observe.State {
 			m.Object.Spec.Version, m.Probe.Status.Version, m.Probe.Status.StorageVersion = "3.6.16", "3.6.16", "3.6.0"
 		}
 	}
-	template := resource.TemplateOf(s.Members[0].Object)
+	template := intent.TemplateOf(s.Members[0].Object)
 	s.Cluster.Status.Template = &template
 	s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Checks: []v1alpha2.RolloutCheck{
 		{Name: "Path", OK: true, Message: "3.6.16 to 3.7.3 is one minor up"},
@@ -60,7 +60,7 @@ func upgradeRolling() *remote.Observation {
 func upgradeFailed() *remote.Observation {
 	s := upgrading(0)
 	s.Cluster.Status.Rollout.Failed = &v1alpha2.FailedRollout{
-		Template: resource.TemplateHash(resource.Template(s.Cluster)), Member: "demo-c9qpd", Reason: "CrashLoop",
+		Template: intent.TemplateHash(intent.Template(s.Cluster)), Member: "demo-c9qpd", Reason: "CrashLoop",
 		Message: `"error verifying flags, unknown flag"`, Time: metav1.NewTime(now.Add(-4 * time.Minute)),
 	}
 	publishStatus(s, 4*time.Minute)

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -38,17 +39,17 @@ func securedState(t *testing.T, mutual bool) (*observe.State, pki.CA, []client.O
 	c.Status.TLS = &v1alpha2.TLSStatus{Client: &v1alpha2.PlaneTLSStatus{Bundle: bundle.Hash(), Stage: v1alpha2.TLSSecured}}
 	for _, m := range s.Members {
 		m.Object.Spec.TLS = &v1alpha2.EtcdMemberTLS{
-			ClientServerSecretRef: &corev1.LocalObjectReference{Name: resource.LeafName(m.Object.Name, resource.ClientPlane)}, ClientMTLS: mutual,
+			ClientServerSecretRef: &corev1.LocalObjectReference{Name: identity.LeafName(m.Object.Name, identity.ClientPlane)}, ClientMTLS: mutual,
 		}
 		m.Pod.Spec.Volumes = []corev1.Volume{{Name: "client-tls", Projected: &corev1.ProjectedVolumeSource{}}}
 		if mutual {
-			trust := resource.TrustName(c.Name, resource.ClientPlane, bundle.Hash())
+			trust := identity.TrustName(c.Name, identity.ClientPlane, bundle.Hash())
 			m.Object.Spec.TLS.ClientTrustRef = &corev1.LocalObjectReference{Name: trust}
 		}
 	}
-	objects := []client.Object{resource.TrustConfigMap(c, resource.ClientPlane, bundle.Hash(), string(bundle.PEM()))}
+	objects := []client.Object{resource.TrustConfigMap(c, identity.ClientPlane, bundle.Hash(), string(bundle.PEM()))}
 	if mutual {
-		secret := resource.CertificateSecret(c, resource.OperatorClientName(c.Name), "")
+		secret := resource.CertificateSecret(c, identity.OperatorClientName(c.Name), "")
 		secret.Data = issueCertificate(t, ca, "root", time.Hour)
 		objects = append(objects, secret)
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -60,7 +62,7 @@ func namedState(cluster string, members []string) *observe.State {
 	for i, m := range s.Members {
 		m.Entry = &s.MemberList.Members[i]
 	}
-	template := resource.TemplateOf(s.Members[0].Object)
+	template := intent.TemplateOf(s.Members[0].Object)
 	c.Status.Template = &template
 	for _, kind := range []model.ObjectKind{model.HeadlessService, model.ClientService, model.DisruptionBudget} {
 		s.Objects[kind] = s.Desired(kind, model.Cluster{})
@@ -73,15 +75,15 @@ func addMember(s *observe.State, i int) {
 	o := resource.Member(s.Cluster, resource.MemberIntent{Ordinal: int64(i + 1), InitialMember: true, InitialCluster: "frozen"})
 	o.Name = s.Cluster.Status.InitialMembers[i]
 	o.Labels[v1alpha2.LabelMember] = o.Name
-	o.Spec.PeerURL = resource.PeerURL(o.Name, s.Cluster.Name, s.Cluster.Namespace, false)
+	o.Spec.PeerURL = identity.PeerURL(o.Name, s.Cluster.Name, s.Cluster.Namespace, false)
 	id := etcd.InitialMemberID(s.Cluster.Status.ClusterToken, o.Spec.PeerURL)
 	volume := "volume-of-" + o.Name
 	o.Status = v1alpha2.EtcdMemberStatus{
-		MemberID: observe.FormatID(id), IsVoter: true, PVCName: resource.PVCName(o.Name), VolumeUID: volume,
+		MemberID: observe.FormatID(id), IsVoter: true, PVCName: identity.PVCName(o.Name), VolumeUID: volume,
 		Incarnation: &v1alpha2.MemberIncarnation{MemberID: observe.FormatID(id), VolumeUID: volume},
 		Grant:       &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, VolumeUID: volume},
 	}
-	pvc := &corev1.PersistentVolumeClaim{Namespace: o.Namespace, Name: resource.PVCName(o.Name), Labels: o.Labels, UID: types.UID(volume)}
+	pvc := &corev1.PersistentVolumeClaim{Namespace: o.Namespace, Name: identity.PVCName(o.Name), Labels: o.Labels, UID: types.UID(volume)}
 	pod := &corev1.Pod{
 		Namespace: o.Namespace, Name: o.Name, Labels: o.Labels,
 		Spec: corev1.PodSpec{NodeName: fmt.Sprintf("node-%c", 'a'+i), Containers: []corev1.Container{{Name: "etcd"}}},

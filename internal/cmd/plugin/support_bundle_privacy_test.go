@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -27,7 +28,7 @@ func expectNoSword(t *testing.T, files map[string]string) {
 func TestSupportBundleHasNoValueOfAnExtraFlag(t *testing.T) {
 	s := demoState(1)
 	s.Cluster.Spec.ExtraArgs = map[string]string{"token": "swordfish&$1", "pin": "sword"}
-	s.Cluster.Status.Template = new(resource.Template(s.Cluster))
+	s.Cluster.Status.Template = new(intent.Template(s.Cluster))
 	m := s.Members[0]
 	m.Object.Spec.ExtraArgs = map[string]string{"earlier": `"}sword`}
 	m.Pod.Spec.Containers = resource.Pod(m.Object, resource.PodIntent{}).Spec.Containers
@@ -35,7 +36,7 @@ func TestSupportBundleHasNoValueOfAnExtraFlag(t *testing.T) {
 	m.Object.Status.Failure = &v1alpha2.MemberFailure{Reason: "ConfigurationRefused", Message: `bad "swordfish&$1" and --pin=sword`}
 	st := withPoints(t, testEnv{state: s, memberLog: `{"msg":"Running: ","args":["--earlier=sword"],"token":"swordfish&$1"}`})
 	archiver := resource.Archiver(st.objects[0].(*v1alpha2.EtcdSnapshotSchedule), s.Cluster, resource.AgentIntent{})
-	resource.SetOrders(archiver, task.Orders{Spec: resource.ArchivedSpec(s.Cluster)})
+	resource.SetOrders(archiver, task.Orders{Spec: intent.ArchivedSpec(s.Cluster)})
 	archiver.Name, st.objects = "archiver", append(st.objects, archiver)
 	files := bundleOf(t, st)
 	expectNoSword(t, files)

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -61,7 +62,7 @@ func TestSupportBundleHasNoSecrets(t *testing.T) {
 func TestSupportBundleHasNoValueOfAVariable(t *testing.T) {
 	s := demoState(3)
 	s.Cluster.Spec.Env = []v1alpha2.EnvVar{{Name: "OTEL_HEADERS", Value: `swordfish "2"`}, {Name: "PIN", Value: "sword"}}
-	s.Cluster.Status.Template = new(resource.Template(s.Cluster))
+	s.Cluster.Status.Template = new(intent.Template(s.Cluster))
 	m := s.Members[0]
 	m.Object.Spec.Env = []v1alpha2.EnvVar{{Name: "EARLIER", Value: `"]sword`}}
 	m.Object.Status.Failure = &v1alpha2.MemberFailure{Reason: "ConfigurationRefused", Message: `invalid value "swordfish \"2\""`}

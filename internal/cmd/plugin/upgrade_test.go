@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/upgrade"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // The keys name golden files. demoState(n) has n members with etcd 3.7.3. "twice" needs two rollouts, because 3.6.8 must get a newer
@@ -150,7 +150,7 @@ func TestErrorsOfTheAPIAreShown(t *testing.T) {
 func TestWatchFollowsTheUpgradeToItsEnd(t *testing.T) {
 	failed := func(c *v1alpha2.EtcdCluster) {
 		c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{
-			Template: resource.TemplateHash(resource.Template(c)), Member: "demo-c9qpd", Reason: "CrashLoop", Message: "no such flag",
+			Template: intent.TemplateHash(intent.Template(c)), Member: "demo-c9qpd", Reason: "CrashLoop", Message: "no such flag",
 		}}
 		setConditions(c, metav1.ConditionFalse, metav1.ConditionTrue, "RolloutFailed", "demo-c9qpd failed to start")
 	}
@@ -202,14 +202,14 @@ func TestWatchFollowsTheLatestRequest(t *testing.T) {
 	rolloutFailed := func(c *v1alpha2.EtcdCluster) {
 		c.Spec.Options, c.Status.UpdatedMembers = nil, 0
 		c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{
-			Template: resource.TemplateHash(resource.Template(c)), Member: "demo-c9qpd", Reason: "CrashLoop",
+			Template: intent.TemplateHash(intent.Template(c)), Member: "demo-c9qpd", Reason: "CrashLoop",
 		}}
 		setConditions(c, metav1.ConditionFalse, metav1.ConditionTrue, "RolloutFailed", "demo-c9qpd failed to start")
 	}
 	// The startup check tries new settings in a separate Pod before a rollout. The API calls it a rehearsal.
 	checkFailed := func(c *v1alpha2.EtcdCluster) {
 		c.Spec.Options, c.Status.UpdatedMembers = nil, 0
-		c.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{Template: resource.StartupCheckHash(c)}}
+		c.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{Template: intent.StartupCheckHash(c)}}
 		setConditions(c, metav1.ConditionFalse, metav1.ConditionTrue, "RehearsalFailed", "no such flag")
 	}
 	const unobserved = "waiting for the operator to see the change"

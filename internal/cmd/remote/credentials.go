@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
@@ -37,10 +37,10 @@ func (obs *Observer) ReadUser(ctx context.Context, c *v1alpha2.EtcdCluster) (nam
 		return "", "", fmt.Errorf("read --credentials-secret: %w", err)
 	}
 	name, key := declaredUser(c.Spec.Auth, obs.Credentials, string(secret.Data[corev1.BasicAuthUsernameKey]))
-	password = string(secret.Data[resource.PasswordKey(key)])
+	password = string(secret.Data[intent.PasswordKey(key)])
 	if name == "" || password == "" {
 		return "", "", fmt.Errorf("the Secret %s in --credentials-secret needs the keys username and %s; username may be left out "+
-			"only if spec.auth refers to the Secret%s", obs.Credentials, resource.PasswordKey(key), textfile.Hint("the username", name))
+			"only if spec.auth refers to the Secret%s", obs.Credentials, intent.PasswordKey(key), textfile.Hint("the username", name))
 	}
 	return name, password, nil
 }

@@ -18,7 +18,7 @@ import (
 	"k8s.io/streaming/pkg/httpstream"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // Forwarder connects to the Pods of members through the port forwarding of the API server. It opens no local port: each
@@ -57,7 +57,7 @@ func (f *Forwarder) Connect(ctx context.Context, address string) (net.Conn, erro
 	if err != nil {
 		return nil, fmt.Errorf("parse address: %w", err)
 	}
-	pod, ok := resource.PodOfHost(host)
+	pod, ok := identity.PodOfHost(host)
 	if !ok {
 		return nil, fmt.Errorf("parse address: %q is not <pod>.<cluster>.<namespace>.svc", host)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // RetainedVolumes returns the PVCs that outlive their clusters. It leaves out those that are being deleted.
@@ -23,7 +23,7 @@ func RetainedVolumes(ctx context.Context, from client.Reader, options ...client.
 	}
 	var retained []*corev1.PersistentVolumeClaim
 	for i := range list.Items {
-		if pvc := &list.Items[i]; resource.IsRetainedVolume(pvc) && pvc.DeletionTimestamp == nil {
+		if pvc := &list.Items[i]; storage.IsRetainedVolume(pvc) && pvc.DeletionTimestamp == nil {
 			retained = append(retained, pvc)
 		}
 	}
@@ -38,7 +38,7 @@ func RetainedVolumeNames(ctx context.Context, from client.Reader, c *v1alpha2.Et
 		return nil, nil
 	}
 	for _, pvc := range pvcs {
-		if resource.ClusterNameOf(pvc) == c.Name {
+		if storage.ClusterNameOf(pvc) == c.Name {
 			names = append(names, pvc.Name)
 		}
 	}

@@ -14,9 +14,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // firstConnectTimeout is the timeout of the first connection to a member. It has to cover a distant API server and the
@@ -52,15 +52,15 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	if err != nil {
 		return nil, err
 	}
-	if resource.MissingConsent(c, c.Spec.Version) != "" {
+	if intent.MissingConsent(c, c.Spec.Version) != "" {
 		o.WithheldVersion = c.Spec.Version
 	}
-	o.Cluster.Spec.Version = resource.WantedVersion(o.Cluster)
+	o.Cluster.Spec.Version = intent.WantedVersion(o.Cluster)
 	o.OperatorAbsentFor = OperatorAbsence(ctx, obs.Reader, c, o.At)
 	lenient := &lenientReader{Reader: obs.Reader}
 	observer := &observe.Observer{
 		Cached: lenient, APIReader: lenient, Dialer: dialer, ClientURL: observe.ClientURL, Now: obs.Now, Timeout: obs.extraTimeout(ctx, key),
-		AllowCustomization: allowsCustomization(c), Images: resource.RecordedImages(c),
+		AllowCustomization: allowsCustomization(c), Images: intent.RecordedImages(c),
 	}
 	state, observed, err := observer.Observe(ctx, key)
 	switch {

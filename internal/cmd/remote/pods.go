@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/streaming/pkg/httpstream"
 
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // NewExecutor prepares a command in the etcd container: over a WebSocket, or over SPDY where a proxy or an old API server needs it.
@@ -20,7 +20,7 @@ func NewExecutor(config *rest.Config, pod *corev1.Pod, command *corev1.PodExecOp
 	if err != nil {
 		return nil, err
 	}
-	command.Container = resource.EtcdContainer
+	command.Container = memberpod.EtcdContainer
 	where := pods.Post().Resource("pods").Namespace(pod.Namespace).Name(pod.Name).SubResource("exec").
 		VersionedParams(command, scheme.ParameterCodec).URL()
 	overWebsocket, err := remotecommand.NewWebSocketExecutor(config, http.MethodGet, where.String())

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 const gibibyte = int64(1) << 30
@@ -15,7 +15,7 @@ const gibibyte = int64(1) << 30
 func SizeCluster(spec *v1alpha2.EtcdClusterSpec, databaseBytes int64) {
 	need := 2 * databaseBytes
 	spec.Storage.Size = *apiresource.NewQuantity(max((need*3/2+gibibyte-1)/gibibyte, 1)*gibibyte, apiresource.BinarySI)
-	if need > resource.Quota(nil, spec.Storage.Size) {
+	if need > intent.Quota(nil, spec.Storage.Size) {
 		spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(need)}
 	}
 }

@@ -21,8 +21,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -85,7 +87,7 @@ func (s Sender) reportOutage(err error) error {
 
 // checkRestoredFrom returns an error if the cluster did not start from the snapshot.
 func checkRestoredFrom(c *v1alpha2.EtcdCluster, f File) error {
-	if from := resource.RestoreOf(c); from == nil || from.Upload == nil || from.Upload.Checksum != f.Checksum {
+	if from := intent.RestoreOf(c); from == nil || from.Upload == nil || from.Upload.Checksum != f.Checksum {
 		return fmt.Errorf("EtcdCluster %s did not start from %s: another cluster has taken its name meanwhile", c.Name, f.Path)
 	}
 	return nil
@@ -103,12 +105,12 @@ func waitingText(c *v1alpha2.EtcdCluster) string {
 // of the receiving container: it changes when the container restarts or the Pod is replaced.
 func (s Sender) receiver(ctx context.Context, c *v1alpha2.EtcdCluster) (*corev1.Pod, string, error) {
 	var pods corev1.PodList
-	if err := s.Kube.List(ctx, &pods, client.InNamespace(c.Namespace), client.MatchingLabels(resource.MemberPodLabels(c.UID))); err != nil {
+	if err := s.Kube.List(ctx, &pods, client.InNamespace(c.Namespace), client.MatchingLabels(identity.MemberPodLabels(c.UID))); err != nil {
 		return nil, "", fmt.Errorf("list Pods: %w", err)
 	}
 	for i := range pods.Items {
 		for _, status := range pods.Items[i].Status.InitContainerStatuses {
-			if status.Name == resource.FetchContainer && status.State.Running != nil {
+			if status.Name == memberpod.FetchContainer && status.State.Running != nil {
 				return &pods.Items[i], fmt.Sprint(pods.Items[i].UID, status.RestartCount), nil
 			}
 		}
@@ -122,7 +124,7 @@ func (s Sender) send(ctx context.Context, pod *corev1.Pod, f File) error {
 		return fmt.Errorf("%w: open the file: %w", errRefused, err)
 	}
 	defer func() { _ = file.Close() }()
-	host := resource.HostOfPod(pod, pod.Labels[v1alpha2.LabelCluster])
+	host := memberpod.HostOfPod(pod, pod.Labels[v1alpha2.LabelCluster])
 	url := "http://" + net.JoinHostPort(host, strconv.Itoa(task.ProgressPort)) + task.UploadPath
 	body := &countingReader{Reader: file, total: f.SizeBytes, report: s.Report}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPut, url, body)

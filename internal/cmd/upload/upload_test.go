@@ -26,8 +26,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/agent"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -138,9 +139,9 @@ func newCluster(t *testing.T, file upload.File, more ...client.Object) client.Cl
 // senderTo returns a sender to r. Its first connections, as many as broken says, fail in the middle of the upload.
 func senderTo(t *testing.T, r receiver, broken int32) upload.Sender {
 	t.Helper()
-	pod := &corev1.Pod{Namespace: "shop", Name: "etcd-x", Labels: resource.MemberPodLabels("u")}
+	pod := &corev1.Pod{Namespace: "shop", Name: "etcd-x", Labels: identity.MemberPodLabels("u")}
 	pod.Status.InitContainerStatuses = []corev1.ContainerStatus{{
-		Name: resource.FetchContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
+		Name: memberpod.FetchContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
 	}}
 	kube := newCluster(t, r.expected, pod)
 	go func() { // plays the operator: once the snapshot is received, the cluster gets its ID

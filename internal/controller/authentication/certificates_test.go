@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -31,7 +32,7 @@ func (w *world) giveRootCertificate() {
 	kubetest.Must(w.t, err)
 	m, err := ca.Issue(pki.LeafRequest{CommonName: "root", Usages: pki.ClientUsages(), Now: noon, Random: rand.Reader})
 	kubetest.Must(w.t, err)
-	secret := resource.CertificateSecret(c, resource.OperatorClientName(c.Name), "")
+	secret := resource.CertificateSecret(c, identity.OperatorClientName(c.Name), "")
 	secret.Data, err = m.Data(m.Bundle)
 	kubetest.Must(w.t, errors.Join(err, w.store.Create(ctx, secret)))
 }

@@ -8,16 +8,16 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // This file lets a new cluster start with authentication already enabled, so that it is never open to anonymous clients.
 
 // mightStartWithAuth reports whether the spec of a new cluster enables authentication, or did so earlier.
 func mightStartWithAuth(c *v1alpha2.EtcdCluster) bool {
-	return resource.IsFirstBootstrap(c) && (resource.RootLoginOf(c) != "" || c.Status.Auth != nil)
+	return intent.IsFirstBootstrap(c) && (intent.RootLoginOf(c) != "" || c.Status.Auth != nil)
 }
 
 // chooseWork decides whether a reconcile connects to etcd, or prepares the first start. denied means that etcd rejects the operator.
@@ -26,7 +26,7 @@ func mightStartWithAuth(c *v1alpha2.EtcdCluster) bool {
 func chooseWork(observed *observe.State, denied bool) (connects, prepares bool) {
 	c := observed.Cluster
 	hasInitialAuth := observed.InitialAuth() != ""
-	hasOtherPassword := denied && (resource.StartsWithData(c) || hasInitialAuth)
+	hasOtherPassword := denied && (intent.StartsWithData(c) || hasInitialAuth)
 	if c.Status.ClusterID != "" || hasOtherPassword {
 		return true, false
 	}
@@ -60,8 +60,8 @@ func (r *Reconciler) prepareFirstStart(ctx context.Context, s *authState, observ
 // declaredAccess returns spec.auth with its passwords as JSON, for the standby Pod. It is nil for other clusters, and once etcd runs.
 func (s *authState) declaredAccess() []byte {
 	c, want := s.cluster, s.auth.Want
-	isStarting := s.auth.Promoted && resource.IsFirstBootstrap(c)
-	isNeeded := resource.IsStandby(c) || isStarting
+	isStarting := s.auth.Promoted && intent.IsFirstBootstrap(c)
+	isNeeded := intent.IsStandby(c) || isStarting
 	if c.Spec.Auth == nil || !isNeeded {
 		return nil
 	}

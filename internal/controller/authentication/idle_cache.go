@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // idleCache remembers the inputs of each cluster's last reconcile, and when the next reconcile is due. Until then, etcd is queried only if
@@ -108,7 +108,7 @@ func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (s
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s %d %t %s %d/%d",
 		c.UID, c.Status.ClusterID, c.Generation, c.Status.AuthEnabled, record, healthy, len(c.Status.Members))
-	fmt.Fprint(&b, " ", meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAuthReady), " ", resource.OverwriteOf(c))
+	fmt.Fprint(&b, " ", meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAuthReady), " ", intent.OverwriteOf(c))
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); c.Status.ClusterID == "" && ready != nil {
 		b.WriteString(" " + ready.Reason) // a cluster that starts from a snapshot may require credentials before it has formed
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -87,7 +88,7 @@ func TestAHoldOutlastsTheLossOfSecrets(t *testing.T) {
 func TestTheOlderSpecIsAppliedOnRequest(t *testing.T) {
 	w, _ := promotedWorld(t)
 	c := w.cluster()
-	request := resource.OverwriteRequest(c, v1alpha2.OverwriteAll)
+	request := intent.OverwriteRequest(c, v1alpha2.OverwriteAll)
 	for _, value := range []string{"all-another-uid", request} {
 		w.expectReady(v1alpha2.ReasonAccessKept, v1alpha2.AnnotationOverwriteAccess+"="+request)
 		c = w.cluster()

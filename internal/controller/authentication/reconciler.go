@@ -20,11 +20,11 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdauth"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // etcdTimeout limits a check that takes one request to etcd.
@@ -87,7 +87,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 
 // isIdle reports whether there is nothing to do: the cluster has not formed, is stopped, or has no spec.auth and nothing to clean up.
 func isIdle(c *v1alpha2.EtcdCluster) bool {
-	unformed := c.Status.ClusterID == "" && !resource.StartsWithData(c) && !mightStartWithAuth(c)
+	unformed := c.Status.ClusterID == "" && !intent.StartsWithData(c) && !mightStartWithAuth(c)
 	isUnmanaged := isUndeclared(c) && isCleanedUp(c)
 	return unformed || isStopped(c) || isUnmanaged
 }
@@ -100,8 +100,8 @@ func isCleanedUp(c *v1alpha2.EtcdCluster) bool {
 
 // isStopped reports whether the cluster is being deleted, is paused or joins an external etcd.
 func isStopped(c *v1alpha2.EtcdCluster) bool {
-	isPaused := c.Spec.Replicas != nil && *c.Spec.Replicas == 0 && !resource.IsStandby(c) // a standby Pod keeps running
-	return !c.DeletionTimestamp.IsZero() || isPaused || resource.IsJoining(c) || resource.IsJoinGivenUp(c)
+	isPaused := c.Spec.Replicas != nil && *c.Spec.Replicas == 0 && !intent.IsStandby(c) // a standby Pod keeps running
+	return !c.DeletionTimestamp.IsZero() || isPaused || intent.IsJoining(c) || intent.IsJoinGivenUp(c)
 }
 
 // isUndeclared reports whether spec.auth is unset and authentication is off.
@@ -111,7 +111,7 @@ func isUndeclared(c *v1alpha2.EtcdCluster) bool { return c.Spec.Auth == nil && !
 // right after a restore or a join. Such a cluster keeps Adopted, so that a spec.auth that is added later adopts nothing.
 func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 	adopted := c.Status.Auth != nil && c.Status.Auth.Adopted // spec.bootstrap may have been removed since
-	hasImportedData := resource.IsRestored(c) || resource.HasJoined(c) || adopted
+	hasImportedData := intent.IsRestored(c) || intent.HasJoined(c) || adopted
 	if !hasImportedData || c.Status.ClusterID == "" {
 		return nil
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/doctor"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // fullAuth returns a spec with every field set. User app may read the keys below the prefix of the operator's health probe.
@@ -319,11 +319,11 @@ func TestSecretFromABackupIsReplaced(t *testing.T) {
 	w.putSecret("app", "apps-secret")
 	w.putSecret("demo-operator-root", "former")
 	left := w.secret()
-	left.Labels = resource.Labels("demo", "u0", "authentication")
+	left.Labels = identity.Labels("demo", "u0", "authentication")
 	kubetest.Must(t, w.store.Update(t.Context(), left))
 	w.settle()
 	w.expectReady(v1alpha2.ReasonAsDesired)
-	if now := w.secret(); string(now.Data["password"]) != "first-secret" || !resource.ControlledBy(now, w.cluster().UID) {
+	if now := w.secret(); string(now.Data["password"]) != "first-secret" || !identity.ControlledBy(now, w.cluster().UID) {
 		t.Errorf("the Secret is %v", now)
 	}
 }

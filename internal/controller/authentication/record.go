@@ -12,6 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -35,7 +37,7 @@ func (s *authState) ownsSecret() (owned, foreign bool) {
 // isSecretLeftBehind reports whether a previous cluster of this name has left the Secret behind without an owner. The operator replaces
 // such a Secret.
 func (s *authState) isSecretLeftBehind() bool {
-	return s.secret != nil && resource.IsPreviousOrphan(s.secret, s.cluster.Name, s.cluster.UID)
+	return s.secret != nil && identity.IsPreviousOrphan(s.secret, s.cluster.Name, s.cluster.UID)
 }
 
 // ensureDigestKey generates the password digest key and writes it to the operator's Secret. It creates a missing Secret and
@@ -49,7 +51,7 @@ func (r *Reconciler) ensureDigestKey(ctx context.Context, s *authState) error {
 	secret := resource.RootSecret(s.cluster, root)
 	switch {
 	case s.isSecretLeftBehind():
-		resource.PrepareOverwrite(secret, s.secret)
+		identity.PrepareOverwrite(secret, s.secret)
 		if err := r.Client.Update(ctx, secret); err != nil {
 			return fmt.Errorf("replace Secret %s: %w", secret.Name, err)
 		}
@@ -68,7 +70,7 @@ func (r *Reconciler) ensureDigestKey(ctx context.Context, s *authState) error {
 func (r *Reconciler) writeRecord(ctx context.Context, s *authState, record auth.Record) error {
 	root := s.root
 	var digest string
-	digest, root.Managed = record.Users[resource.RootUser]
+	digest, root.Managed = record.Users[intent.RootUser]
 	root.Password = s.passwords[digest].Reveal()
 	root.Next = s.passwords[record.Next].Reveal()
 	if root.Managed != s.root.Managed || root.Password != s.root.Password || root.Next != s.root.Next {
@@ -97,7 +99,7 @@ func (s *authState) statusRecord() *v1alpha2.AuthStatus {
 	status := &v1alpha2.AuthStatus{KeptOn: record.Enabled, Adopted: record.Adopted, Roles: slices.Sorted(slices.Values(record.Roles))}
 	status.Held = record.Held
 	for _, name := range slices.Sorted(maps.Keys(record.Users)) {
-		if name != resource.RootUser {
+		if name != intent.RootUser {
 			status.Users = append(status.Users, v1alpha2.AuthUserRecord{Name: name, PasswordDigest: record.Users[name]})
 		}
 	}

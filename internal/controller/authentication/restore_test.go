@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // restoredWorld returns a cluster whose members have started from a snapshot that was taken with authentication on. The operator has
@@ -96,7 +96,7 @@ func TestUnformedClusterGetsNoWritesUnlessItIsRestoredAndRequiresALogin(t *testi
 		t.Errorf("the cluster does not come from a snapshot, but the operator wrote %v", w.writes.Log)
 	}
 	w = restoredWorld(t)
-	w.putSecret(resource.OperatorRootName(demo.Name), "") // delete the operator's Secret
+	w.putSecret(identity.OperatorRootName(demo.Name), "") // delete the operator's Secret
 	kubetest.Must(t, w.dialAs("root", "first-secret").DisableAuth(t.Context()))
 	w.writes.Log = nil
 	if w.settle(); len(w.writes.Log) > 0 {

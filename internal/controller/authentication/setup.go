@@ -12,7 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
@@ -36,5 +37,5 @@ func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.Par
 
 // inputSecrets returns the names of all Secrets that the next step depends on.
 func inputSecrets(c *v1alpha2.EtcdCluster) []string {
-	return append(resource.PasswordSecrets(c), resource.OperatorRootName(c.Name))
+	return append(intent.PasswordSecrets(c), identity.OperatorRootName(c.Name))
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdauth"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -38,15 +40,15 @@ func (r *Reconciler) readState(ctx context.Context, observed *observe.State, all
 	s := &authState{cluster: c, passwords: etcdauth.Passwords{}, auth: auth.State{
 		Name: c.Name, Namespace: c.Namespace, UID: string(c.UID),
 		AllHealthy: allHealthy, PlainClients: observed.HasPlainClients(), Forming: c.Status.ClusterID == "",
-		Restored: resource.IsRestored(c) || hasRestoredMember(observed) || resource.HasJoined(c), WasOn: c.Status.AuthEnabled,
+		Restored: intent.IsRestored(c) || hasRestoredMember(observed) || intent.HasJoined(c), WasOn: c.Status.AuthEnabled,
 	}}
 	if p := c.Status.Promotion; p != nil {
 		s.auth.Promoted = true
 		s.auth.KeepsPrimaryAuth = p.KeepsAccess
-		s.auth.Overwrites = resource.OverwriteOf(c) == v1alpha2.OverwriteAll
+		s.auth.Overwrites = intent.OverwriteOf(c) == v1alpha2.OverwriteAll
 	}
 	var err error
-	if s.secret, err = r.readSecret(ctx, c.Namespace, resource.OperatorRootName(c.Name)); err != nil {
+	if s.secret, err = r.readSecret(ctx, c.Namespace, identity.OperatorRootName(c.Name)); err != nil {
 		return nil, err
 	}
 	if !s.isSecretLeftBehind() {
@@ -81,7 +83,7 @@ func (s *authState) planRecord() auth.Record {
 		}
 	}
 	if s.root.Managed {
-		record.Users[resource.RootUser] = s.passwordDigest(s.root.Password)
+		record.Users[intent.RootUser] = s.passwordDigest(s.root.Password)
 	}
 	return record
 }
@@ -97,10 +99,10 @@ func (r *Reconciler) readSpec(ctx context.Context, s *authState) (err error) {
 	want.Enabled = spec.Enabled
 	want.RootByCertificate = spec.Enabled && spec.RootCredentialsSecretRef == nil
 	if want.RootByCertificate {
-		want.Root = s.passwords.AddUndisclosed(s.root.Digest, resource.RootUser)
+		want.Root = s.passwords.AddUndisclosed(s.root.Digest, intent.RootUser)
 	}
 	if ref := spec.RootCredentialsSecretRef; ref != nil {
-		want.Root, err = r.readPassword(ctx, s, ref.Name, spec.RootPasswordKey, resource.RootUser, "auth.rootCredentialsSecretRef")
+		want.Root, err = r.readPassword(ctx, s, ref.Name, spec.RootPasswordKey, intent.RootUser, "auth.rootCredentialsSecretRef")
 		if err != nil {
 			return err
 		}
@@ -131,7 +133,7 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, key, 
 	if err != nil {
 		return "", err
 	}
-	key = resource.PasswordKey(key)
+	key = intent.PasswordKey(key)
 	if err := r.generatePassword(ctx, secret, key); err != nil {
 		return "", err
 	}
@@ -199,7 +201,7 @@ var accessTypes = map[v1alpha2.AuthAccess]etcd.Access{
 // the operator manages no roles and no users except root.
 func (s *authState) canDeleteRecord() bool {
 	users := len(s.auth.Record.Users)
-	if _, root := s.auth.Record.Users[resource.RootUser]; root {
+	if _, root := s.auth.Record.Users[intent.RootUser]; root {
 		users--
 	}
 	return s.cluster.Spec.Auth == nil && s.observedEtcd() && !s.auth.Observed.Enabled && !s.auth.Record.Enabled &&

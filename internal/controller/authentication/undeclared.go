@@ -10,15 +10,16 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // mightHideAuthEnabled reports whether a user could enable authentication without the operator noticing. With mutual TLS, the operator's
 // certificate authenticates it as root, so its requests would keep working.
 func mightHideAuthEnabled(c *v1alpha2.EtcdCluster) bool {
-	return !isStopped(c) && c.Status.ClusterID != "" && resource.StageOf(c, resource.ClientPlane) == v1alpha2.TLSMutual
+	return !isStopped(c) && c.Status.ClusterID != "" && intent.StageOf(c, identity.ClientPlane) == v1alpha2.TLSMutual
 }
 
 // detectAuthEnabled sets status.authEnabled if a user has enabled authentication directly in etcd. Normal reconciles then follow.

@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
@@ -103,7 +104,7 @@ func (w *world) createCluster(auth *v1alpha2.AuthSpec) {
 	}
 	authority, err := pki.NewCA(pki.CARequest{Cluster: demo.Name, Generation: 1, Now: noon, Random: rand.Reader})
 	kubetest.Must(w.t, err)
-	kubetest.Must(w.t, w.store.Create(w.t.Context(), resource.TrustConfigMap(cluster, resource.ClientPlane, "b1",
+	kubetest.Must(w.t, w.store.Create(w.t.Context(), resource.TrustConfigMap(cluster, identity.ClientPlane, "b1",
 		string(pki.NewBundle(authority.Certificate()).PEM()))))
 }
 

@@ -4,8 +4,9 @@ import (
 	"fmt"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // maxAdditionalCAs rejects a system trust store, with which every public CA could issue a certificate for root.
@@ -21,20 +22,20 @@ func additionalCAReference(c *v1alpha2.EtcdCluster) *v1alpha2.CASecretReference 
 // readAdditionalCAs reads the additional client CAs. While their Secret is missing or invalid, members keep the current ones.
 func (p *plane) readAdditionalCAs() []problem {
 	ref := additionalCAReference(p.cluster)
-	if ref == nil || p.kind != resource.ClientPlane {
+	if ref == nil || p.kind != identity.ClientPlane {
 		return nil
 	}
-	p.additionalCAs = p.knownCAs.Only(resource.ClientsOnlyCAs(p.cluster, p.kind))
+	p.additionalCAs = p.knownCAs.Only(intent.ClientsOnlyCAs(p.cluster, p.kind))
 	from, secret := secretReference{ref.Name, "client.additionalCASecretRef"}, p.specSecrets[ref.Name]
 	if secret == nil {
 		return []problem{{v1alpha2.ReasonSecretMissing, from.String() + " does not exist"}}
 	}
-	bundle, err := p.parseAdditionalCAs(from, secret.Data, resource.CAKey(ref.Key))
+	bundle, err := p.parseAdditionalCAs(from, secret.Data, intent.CAKey(ref.Key))
 	if err != nil {
 		return []problem{{v1alpha2.ReasonCertificateInvalid, fmt.Sprintf("%s: %v", from, err)}}
 	}
 	p.additionalCAs = bundle
-	p.caFiles = append(p.caFiles, caFile{fmt.Sprintf("in %s of %s", resource.CAKey(ref.Key), from), bundle})
+	p.caFiles = append(p.caFiles, caFile{fmt.Sprintf("in %s of %s", intent.CAKey(ref.Key), from), bundle})
 	p.knownCAs = p.knownCAs.With(bundle)
 	return nil
 }

@@ -14,9 +14,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // application is a client that requests its certificate with a Secret. The Secret names the cluster in a label and belongs to the user: the
@@ -45,15 +46,15 @@ func (s *clusterState) readApplications(ctx context.Context, names, cachedNames,
 		return err
 	}
 	for _, listed := range slices.Concat(own, others) {
-		if resource.ApplicationRefusal(s.cluster, &listed) != "" {
+		if intent.ApplicationRefusal(s.cluster, &listed) != "" {
 			continue
 		}
 		secret, err := readRequest(ctx, apiReader, client.ObjectKeyFromObject(&listed), key)
 		if err != nil {
 			return err
 		}
-		if secret != nil && resource.ApplicationRefusal(s.cluster, secret) == "" {
-			a := &application{secret: secret, name: resource.RequestedName(secret), isElsewhere: secret.Namespace != key.Namespace}
+		if secret != nil && intent.ApplicationRefusal(s.cluster, secret) == "" {
+			a := &application{secret: secret, name: intent.RequestedName(secret), isElsewhere: secret.Namespace != key.Namespace}
 			s.applications = append(s.applications, a)
 		}
 	}
@@ -72,7 +73,7 @@ func listRequests(
 	slices.SortFunc(list.Items, func(a, b metav1.PartialObjectMetadata) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
-	return slices.DeleteFunc(list.Items, func(o metav1.PartialObjectMetadata) bool { return resource.RequestedCluster(&o) != cluster }), nil
+	return slices.DeleteFunc(list.Items, func(o metav1.PartialObjectMetadata) bool { return intent.RequestedCluster(&o) != cluster }), nil
 }
 
 // readRequest returns nil unless the Secret still names the cluster. Secrets of the operator are ignored, even with that label.
@@ -81,7 +82,7 @@ func readRequest(ctx context.Context, apiReader client.Reader, key, cluster clie
 	if err := apiReader.Get(ctx, key, secret); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("get Secret %s: %w", key, err)
 	}
-	requests := resource.RequestedCluster(secret) == cluster && secret.Labels[v1alpha2.LabelClusterUID] == ""
+	requests := intent.RequestedCluster(secret) == cluster && secret.Labels[v1alpha2.LabelClusterUID] == ""
 	if !requests || secret.DeletionTimestamp != nil {
 		return nil, nil
 	}
@@ -124,7 +125,7 @@ func (a *application) secretProblem() string {
 
 // clientApplications returns the applications, except those whose Secret has foreign data. The peer plane has none.
 func (p *plane) clientApplications() []*application {
-	if p.kind != resource.ClientPlane {
+	if p.kind != identity.ClientPlane {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(p.applications), (*application).holdsForeignData)
@@ -207,7 +208,7 @@ func (s *clusterState) applicationProblems() (problems []problem) {
 // recordRefusals returns the step that annotates the next Secret of an application with why it gets no certificate, or that removes an
 // annotation that no longer applies.
 func (p *plane) recordRefusals() *step {
-	if p.kind != resource.ClientPlane {
+	if p.kind != identity.ClientPlane {
 		return nil
 	}
 	for _, a := range p.applications {

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -47,7 +48,7 @@ func (w *world) updateApplications() (updated bool) {
 // they will show next.
 func (w *world) mustAcceptApplications(member string, accepts func(string, pki.Bundle, pki.Material, usages)) {
 	w.t.Helper()
-	trust := w.running[member].trusts[resource.ClientPlane]
+	trust := w.running[member].trusts[identity.ClientPlane]
 	for name, presented := range w.apps {
 		if presented.Chain != nil {
 			accepts(member+" to "+name, trust, presented, pki.ClientUsages())
@@ -217,7 +218,7 @@ func TestCAIsReplacedAlthoughAnApplicationCannotBeUpdated(t *testing.T) {
 			for _, name := range append(w.memberNames(), "tearoom") {
 				presented := w.apps[name]
 				if p := w.running[name]; p != nil {
-					presented = p.shows[resource.ClientPlane]
+					presented = p.shows[identity.ClientPlane]
 				}
 				if err := presented.Leaf().CheckSignatureFrom(ca); err != nil {
 					t.Errorf("%s has no certificate of the new CA: %v", name, err)

@@ -4,7 +4,7 @@ import (
 	cmv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // The names in AnnotationAddedSettings.
@@ -20,7 +20,7 @@ func defaultPrivateKey() *cmv1.CertificatePrivateKey {
 
 // resetSettings restores the defaults of the fields that were copied from the cluster's spec. Fields that users set directly stay.
 func resetSettings(c *cmv1.Certificate) {
-	for _, name := range resource.AddedKeys(c, v1alpha2.AnnotationAddedSettings) {
+	for _, name := range identity.AddedKeys(c, v1alpha2.AnnotationAddedSettings) {
 		switch name {
 		case settingDuration:
 			c.Spec.Duration = nil

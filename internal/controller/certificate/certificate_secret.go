@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -109,7 +110,7 @@ func (s certificateSecret) recordPresented(chain []*x509.Certificate) *corev1.Se
 func (p *plane) secretToWrite(holder string) *corev1.Secret {
 	secret := p.certificates[holder].secret.DeepCopy()
 	if secret == nil {
-		name, member := resource.LeafName(holder, p.kind), holder
+		name, member := identity.LeafName(holder, p.kind), holder
 		if holder == p.operatorSecret() {
 			name = holder
 			member = ""

@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -28,7 +31,7 @@ func (p *plane) decide() {
 	p.decided = true
 	p.offers = map[string][]offer{}
 	p.trustInput = trust.Plane{
-		Now: p.now, Peers: p.kind == resource.PeerPlane, Mutual: p.requiresCertificates, Want: want.Fingerprints(), Grace: p.clientGrace(want),
+		Now: p.now, Peers: p.kind == identity.PeerPlane, Mutual: p.requiresCertificates, Want: want.Fingerprints(), Grace: p.clientGrace(want),
 		Connected: p.staysConnected(), ClientCAs: p.additionalCAs.Fingerprints(),
 	}
 	for _, m := range p.members {
@@ -52,7 +55,7 @@ func (p *plane) decide() {
 	}
 	p.decision.Message += p.formerClientsMessage()
 	lacksCertificate := func(m trust.Member) bool { return m.SecretLost && len(m.Offers) == 0 }
-	disablesPeerTLS := p.kind == resource.PeerPlane && !p.enabled // disabling client TLS takes one restart, which needs no certificate
+	disablesPeerTLS := p.kind == identity.PeerPlane && !p.enabled // disabling client TLS takes one restart, which needs no certificate
 	if disablesPeerTLS && slices.ContainsFunc(p.trustInput.Members, lacksCertificate) {
 		p.decision.Message += "; set spec.tls.peer again, without spec.tls.plaintextPeers, until all members are ready"
 	}
@@ -68,7 +71,7 @@ func (p *plane) formerClientsMessage() string {
 	case n > 0:
 		return fmt.Sprintf("; members still trust former CAs (%d in all) and accept their client certificates until these CAs expire; "+
 			"to reject them now, set the annotation %s", n, annotation)
-	case p.kind == resource.ClientPlane && p.requiresCertificates && p.dropsFormerClientCAs():
+	case p.kind == identity.ClientPlane && p.requiresCertificates && p.dropsFormerClientCAs():
 		return fmt.Sprintf("; the annotation %s is still set: whenever the CA is replaced, members reject all clients with certificates "+
 			"of the previous CA; remove the annotation when the current replacement is complete", annotation)
 	}
@@ -97,9 +100,9 @@ func (p *plane) describeLeaf(chain []*x509.Certificate, holder string, usages us
 func (p *plane) buildTrustMember(m *member) trust.Member {
 	stored, presented := p.certificates[m.name], m.presentedCertificates[p.kind]
 	t := trust.Member{Name: m.name, Responds: presented != nil, FollowsSource: m.mountsSourceSecret(p.kind)}
-	t.Successor = m.name == resource.SuccessorName(p.cluster)
-	hash, runsWithTLS := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
-	next, secured := resource.MemberTrust(m.object, p.kind)
+	t.Successor = m.name == intent.SuccessorName(p.cluster)
+	hash, runsWithTLS := memberpod.PodTrust(m.pod, p.cluster.Name, p.kind)
+	next, secured := intent.MemberTrust(m.object, p.kind)
 	t.InUse = runsWithTLS
 	t.Memory = m.inMemory()
 	t.Spare = m.isSpare()
@@ -138,37 +141,37 @@ func (p *plane) buildTrustMember(m *member) trust.Member {
 // hasNoHandshakes reports whether no handshake can confirm the certificate of m. A peer that still listens without TLS presents it only
 // when it connects to others, and a standby runs no etcd.
 func (p *plane) hasNoHandshakes(m *member) bool {
-	_, runsWithTLS := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
-	isPlainListener := p.kind == resource.PeerPlane && runsWithTLS && !m.listensWithTLS()
-	return isPlainListener || resource.IsUnstarted(p.cluster, m.object)
+	_, runsWithTLS := memberpod.PodTrust(m.pod, p.cluster.Name, p.kind)
+	isPlainListener := p.kind == identity.PeerPlane && runsWithTLS && !m.listensWithTLS()
+	return isPlainListener || intent.IsUnstarted(p.cluster, m.object)
 }
 
 // hasLostSecret reports whether m urgently needs a certificate: its Secret was deleted, or it joins and has none yet. The result is false
 // while a running member does not complete handshakes, because the certificate that it presents is unknown then.
 func (p *plane) hasLostSecret(m *member) bool {
-	_, secured := resource.MemberTrust(m.object, p.kind)
+	_, secured := intent.MemberTrust(m.object, p.kind)
 	if !secured || m.object.Spec.InitialCluster == "" || p.certificates[m.name].usable {
 		return false
 	}
-	if _, runs := resource.PodTrust(m.pod, p.cluster.Name, p.kind); !runs || !isRunning(m.pod) || m.crashesUntilRestart() {
+	if _, runs := memberpod.PodTrust(m.pod, p.cluster.Name, p.kind); !runs || !isRunning(m.pod) || m.crashesUntilRestart() {
 		return true
 	}
-	isPlainListener := p.kind == resource.PeerPlane && !m.listensWithTLS()
+	isPlainListener := p.kind == identity.PeerPlane && !m.listensWithTLS()
 	isKnown := m.presentedCertificates[p.kind] != nil || isPlainListener
 	return isKnown && !p.awaitsClientCertificate(m)
 }
 
 // crashesUntilRestart reports whether etcd is down in a Pod that has to be replaced. Such a Pod may never complete a handshake again.
 func (m *member) crashesUntilRestart() bool {
-	etcd := resource.EtcdStatus(m.pod)
+	etcd := memberpod.EtcdStatus(m.pod)
 	return etcd != nil && etcd.State.Running == nil && resource.IsStale(m.object, m.pod)
 }
 
 // awaitsClientCertificate reports whether the peer certificate of m has to wait, because the Secret of its server certificate is
 // missing too. m needs both to restart, and until it restarts, its peers may reject a new peer certificate.
 func (p *plane) awaitsClientCertificate(m *member) bool {
-	_, secured := resource.MemberTrust(m.object, resource.ClientPlane)
-	return p.kind == resource.PeerPlane && secured && p.secrets[resource.LeafName(m.name, resource.ClientPlane)] == nil
+	_, secured := intent.MemberTrust(m.object, identity.ClientPlane)
+	return p.kind == identity.PeerPlane && secured && p.secrets[identity.LeafName(m.name, identity.ClientPlane)] == nil
 }
 
 // lacksNameOrUsage reports whether a certificate that the operator issued lacks a name or usage that a new one would have.

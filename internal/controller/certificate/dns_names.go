@@ -5,14 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // memberNames returns the SANs for a certificate that the operator issues to one member. The member's own name is first, because etcd
 // looks up the names of a peer in their order. Certificates for the client plane also cover the Services.
 func (p *plane) memberNames(member string) (dns []string, ips []net.IP) {
 	dns = p.withClusterDomain(p.hostOf(member))
-	if p.kind == resource.ClientPlane {
+	if p.kind == identity.ClientPlane {
 		dns = append(dns, p.clientServiceNames()...)
 	}
 	return p.withLocalAndExternalNames(dns, p.balancerAddresses)
@@ -22,10 +23,10 @@ func (p *plane) memberNames(member string) (dns []string, ips []net.IP) {
 // clients, it also adds the names and addresses at which clients outside Kubernetes reach the cluster.
 func (p *plane) withLocalAndExternalNames(dns, balancer []string) ([]string, []net.IP) {
 	dns, ips := append(dns, "localhost"), []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}
-	if p.kind == resource.PeerPlane {
+	if p.kind == identity.PeerPlane {
 		return dns, ips
 	}
-	for _, host := range resource.ExternalHosts(p.cluster, balancer...) {
+	for _, host := range intent.ExternalHosts(p.cluster, balancer...) {
 		if ip := net.ParseIP(host); ip != nil {
 			ips = append(ips, ip)
 		} else {
@@ -39,10 +40,10 @@ func (p *plane) withLocalAndExternalNames(dns, balancer []string) ([]string, []n
 func (p *plane) hostOf(member string) string {
 	for _, m := range p.members {
 		if m.name == member && m.object != nil {
-			return resource.HostOf(m.object)
+			return identity.HostOf(m.object)
 		}
 	}
-	return resource.HostIn(p.cluster, member)
+	return identity.HostIn(p.cluster, member)
 }
 
 // sharedNames returns the SANs for a certificate from cert-manager, which all members share.
@@ -50,7 +51,7 @@ func (p *plane) hostOf(member string) string {
 // It includes a load balancer address only if the members' certificates already have it. Requesting a new address is risky: an issuer
 // that rejects it would stop all renewals, and a reissue under a different CA would restart the members.
 func (p *plane) sharedNames() (dns []string, ips []net.IP) {
-	if p.kind == resource.ClientPlane {
+	if p.kind == identity.ClientPlane {
 		dns = p.clientServiceNames()
 	} else {
 		for _, host := range p.requiredNames(nil) {
@@ -78,17 +79,17 @@ func (p *plane) clientServiceNames() (dns []string) {
 		dns = append(dns, service, long)
 		dns = append(dns, p.withClusterDomain(long+".svc")...)
 	}
-	return append(dns, p.withClusterDomain(resource.HostIn(p.cluster, "*"))...)
+	return append(dns, p.withClusterDomain(identity.HostIn(p.cluster, "*"))...)
 }
 
 // clientServices returns the names of the Services that clients may use. Usually the Service with the name of the cluster is the headless
 // one that gives members their DNS names. If another Service does that, clients may use both.
 func (p *plane) clientServices() []string {
-	usual, headless := resource.HeadlessServiceName(p.cluster.Name), resource.HeadlessServiceOf(p.cluster)
+	usual, headless := identity.HeadlessServiceName(p.cluster.Name), identity.HeadlessServiceOf(p.cluster)
 	if headless != usual {
-		return []string{usual, headless, resource.ClientServiceName(p.cluster.Name)}
+		return []string{usual, headless, identity.ClientServiceName(p.cluster.Name)}
 	}
-	return []string{usual, resource.ClientServiceName(p.cluster.Name)}
+	return []string{usual, identity.ClientServiceName(p.cluster.Name)}
 }
 
 func (p *plane) withClusterDomain(host string) []string {
@@ -103,10 +104,10 @@ func (p *plane) withClusterDomain(host string) []string {
 // with the domain of the Kubernetes cluster. So the certificate needs a wildcard with a domain, or the name of the headless Service, which
 // resolves to the addresses of all members.
 func (p *plane) requiredNames(sans []string) []string {
-	wildcard := resource.HostIn(p.cluster, "*")
+	wildcard := identity.HostIn(p.cluster, "*")
 	withDomain := func(name string) bool { return strings.HasPrefix(name, wildcard+".") }
-	if p.kind == resource.PeerPlane && slices.ContainsFunc(sans, withDomain) {
+	if p.kind == identity.PeerPlane && slices.ContainsFunc(sans, withDomain) {
 		return []string{wildcard}
 	}
-	return []string{resource.HeadlessServiceOf(p.cluster) + "." + p.cluster.Namespace + ".svc", wildcard}
+	return []string{identity.HeadlessServiceOf(p.cluster) + "." + p.cluster.Namespace + ".svc", wildcard}
 }

@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -31,7 +32,7 @@ func (w *world) expectCoveredWithoutRestarts(hosts ...string) {
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 	for name, p := range w.running {
 		for _, host := range hosts {
-			if err := p.shows[resource.ClientPlane].Leaf().VerifyHostname(host); err != nil {
+			if err := p.shows[identity.ClientPlane].Leaf().VerifyHostname(host); err != nil {
 				w.t.Errorf("%s: %v", name, err)
 			}
 		}

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // encodeTwice gives a Secret a form that etcd cannot read.
@@ -68,11 +68,11 @@ func TestEveryCAOfABundleIsTrusted(t *testing.T) {
 	t.Parallel()
 	for name, in := range map[string]struct {
 		key   string
-		plane resource.Plane
+		plane identity.Plane
 	}{
-		"theirs":      {pki.BundleEntry, resource.ClientPlane},
-		"theirs-peer": {pki.BundleEntry, resource.PeerPlane},
-		"further":     {"roots", resource.ClientPlane},
+		"theirs":      {pki.BundleEntry, identity.ClientPlane},
+		"theirs-peer": {pki.BundleEntry, identity.PeerPlane},
+		"further":     {"roots", identity.ClientPlane},
 	} {
 		w, _ := newSecretCluster(t)
 		w.trustForClients(newUserCA(t, w, 3))

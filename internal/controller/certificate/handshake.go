@@ -10,8 +10,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // handshakeTimeout limits one TLS handshake with a member. Without a quorum, etcd accepts connections from clients but does not respond, so
@@ -29,7 +30,7 @@ func (p *plane) isSettled() bool {
 func (r *Reconciler) readPresentedCertificates(ctx context.Context, s *clusterState, planes []*plane) {
 	var all conc.WaitGroup
 	for _, m := range s.members {
-		m.presentedCertificates = map[resource.Plane]*x509.Certificate{}
+		m.presentedCertificates = map[identity.Plane]*x509.Certificate{}
 		if m.object == nil || !isRunning(m.pod) {
 			continue
 		}
@@ -37,7 +38,7 @@ func (r *Reconciler) readPresentedCertificates(ctx context.Context, s *clusterSt
 		all.Go(func() {
 			var each conc.WaitGroup
 			for i, p := range planes {
-				if _, secured := resource.PodTrust(m.pod, s.cluster.Name, p.kind); secured {
+				if _, secured := memberpod.PodTrust(m.pod, s.cluster.Name, p.kind); secured {
 					each.Go(func() { presented[i] = r.readPresentedCertificate(ctx, m, p) })
 				}
 			}
@@ -54,7 +55,7 @@ func (r *Reconciler) readPresentedCertificates(ctx context.Context, s *clusterSt
 
 func (r *Reconciler) readPresentedCertificate(ctx context.Context, m *member, p *plane) *x509.Certificate {
 	url := m.object.Spec.PeerURL
-	if p.kind == resource.ClientPlane {
+	if p.kind == identity.ClientPlane {
 		url = r.ClientURL(m.object)
 	}
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
@@ -68,7 +69,7 @@ func (r *Reconciler) readPresentedCertificate(ctx context.Context, m *member, p 
 // copyPresentedCertificates copies the results of earlier handshakes in the same reconcile. It skips members whose Pod was replaced since.
 func (s *clusterState) copyPresentedCertificates(before *clusterState) {
 	for _, m := range s.members {
-		m.presentedCertificates = map[resource.Plane]*x509.Certificate{}
+		m.presentedCertificates = map[identity.Plane]*x509.Certificate{}
 		old := before.findMember(m.name)
 		if old != nil && old.pod != nil && m.pod != nil && old.pod.UID == m.pod.UID {
 			m.presentedCertificates = old.presentedCertificates

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -25,7 +26,7 @@ func TestAClientOfTheHTTPAPIIsNoUser(t *testing.T) {
 		t.Errorf("got %s, want an accepted certificate with a subject, but without a common name", m)
 	}
 	for name, p := range w.running {
-		if presented := p.shows[resource.ClientPlane]; presented.Leaf().Subject.CommonName != "" {
+		if presented := p.shows[identity.ClientPlane]; presented.Leaf().Subject.CommonName != "" {
 			t.Errorf("%s presents %s", name, presented)
 		}
 	}

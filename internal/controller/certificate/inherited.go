@@ -12,9 +12,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // This file handles the legacy adoption of clusters that operator version 0.5 created. Such clusters and their Pods are "inherited".
@@ -38,12 +39,12 @@ func isPreparingAdoption(c *v1alpha2.EtcdCluster) bool {
 
 // mountsSourceSecret reports whether the Pod of a member mounts the Secret of the user or of cert-manager, instead of the member's own
 // copy.
-func (m *member) mountsSourceSecret(kind resource.Plane) bool {
-	if m.pod == nil || !resource.IsInheritedPod(m.pod) {
+func (m *member) mountsSourceSecret(kind identity.Plane) bool {
+	if m.pod == nil || !memberpod.IsInheritedPod(m.pod) {
 		return false
 	}
 	// If version 0.5 was installed again for a while, its Pods mount the member's own Secret.
-	return !mountsSecret(m.pod, resource.LeafName(m.name, kind))
+	return !mountsSecret(m.pod, identity.LeafName(m.name, kind))
 }
 
 // staysConnected reports whether a cluster with inherited Pods is still available. Its members may present new certificates that their
@@ -130,7 +131,7 @@ func (s *clusterState) listCertificates(ctx context.Context, apiReader client.Re
 	if err := apiReader.List(ctx, list, client.InNamespace(s.cluster.Namespace)); err != nil {
 		return fmt.Errorf("list Certificates: %w", err)
 	}
-	list.Items = slices.DeleteFunc(list.Items, func(c cmv1.Certificate) bool { return !resource.ControlledBy(&c, s.cluster.UID) })
+	list.Items = slices.DeleteFunc(list.Items, func(c cmv1.Certificate) bool { return !identity.ControlledBy(&c, s.cluster.UID) })
 	return nil
 }
 

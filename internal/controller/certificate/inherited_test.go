@@ -15,9 +15,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // newInheritedCluster returns an inherited cluster, one that version 0.5 of the operator created, with certificates from the Secrets of a
@@ -114,7 +116,7 @@ func TestRecordedTLSStageDoesNotAllowRestartsWithoutCertificates(t *testing.T) {
 			Client: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSMutual}, Peer: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSecured},
 		}
 	})
-	if _, err := w.pass(); err != nil || resource.HasReachedTLSStage(w.cluster()) {
+	if _, err := w.pass(); err != nil || intent.HasReachedTLSStage(w.cluster()) {
 		t.Errorf("members may restart without certificates: %v", err)
 	}
 	w.takeOver()
@@ -142,7 +144,7 @@ func TestFlawedCertificatesOfInheritedMembersStayInUse(t *testing.T) {
 			w.putSecret("theirs-peer", ca.issue(func(r *pki.LeafRequest) {
 				r.DNSNames = nil
 				for _, member := range w.memberNames() {
-					r.DNSNames = append(r.DNSNames, resource.Host(member, demo.Name, demo.Namespace))
+					r.DNSNames = append(r.DNSNames, identity.Host(member, demo.Name, demo.Namespace))
 				}
 			}))
 		}, v1alpha2.ReasonCertificatesValid, "the certificate does not cover demo.ns.svc, *.demo.ns.svc"},
@@ -195,7 +197,7 @@ func TestTakeOverWaitsWhileASecretLacksItsCAOrKey(t *testing.T) {
 		w.putSecret("theirs", data)
 		w.settle()
 		w.expectCondition(v1alpha2.ReasonCertificateInvalid, "Secret theirs", key+" is missing")
-		if resource.HasReachedTLSStage(w.cluster()) {
+		if intent.HasReachedTLSStage(w.cluster()) {
 			t.Errorf("members may restart without %s", key)
 		}
 		ca.putSecrets()
@@ -302,11 +304,11 @@ func TestInheritedPodFollowsTheUsersSecretUnlessItMountsTheMembersOwn(t *testing
 	t.Parallel()
 	for secret, want := range map[string]bool{"theirs-peer": true, "a-peer-tls": false} {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{
-			Containers: []corev1.Container{{Name: resource.EtcdContainer, Command: []string{"etcd"}}},
+			Containers: []corev1.Container{{Name: memberpod.EtcdContainer, Command: []string{"etcd"}}},
 			Volumes: []corev1.Volume{{Name: "tls-peer",
 				Secret: &corev1.SecretVolumeSource{SecretName: secret}}},
 		}}
-		if got := (&member{name: "a", pod: pod}).mountsSourceSecret(resource.PeerPlane); got != want {
+		if got := (&member{name: "a", pod: pod}).mountsSourceSecret(identity.PeerPlane); got != want {
 			t.Errorf("the Pod mounts %s: followsSource is %v, want %v", secret, got, want)
 		}
 	}
@@ -322,7 +324,7 @@ func TestNewMemberOfAnInheritedClusterWaitsForACertificateThatCoversIt(t *testin
 			w.putSecret(name, ca.issue(func(r *pki.LeafRequest) {
 				r.DNSNames = nil
 				for _, member := range w.memberNames() {
-					r.DNSNames = append(r.DNSNames, resource.Host(member, demo.Name, demo.Namespace))
+					r.DNSNames = append(r.DNSNames, identity.Host(member, demo.Name, demo.Namespace))
 				}
 			}))
 		}
@@ -332,7 +334,7 @@ func TestNewMemberOfAnInheritedClusterWaitsForACertificateThatCoversIt(t *testin
 	w.settle()
 	added := w.memberNames()[3]
 	for _, kind := range bothPlanes {
-		if w.secret(resource.LeafName(added, kind)) != nil {
+		if w.secret(identity.LeafName(added, kind)) != nil {
 			t.Errorf("%s got a certificate for other members", added)
 		}
 	}

@@ -7,7 +7,8 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // updateMetadata returns the step that copies the labels and annotations of spec.additionalMetadata to the first Secret or ConfigMap of the
@@ -17,15 +18,15 @@ func (s *clusterState) updateMetadata() *step {
 	for _, name := range slices.Sorted(maps.Keys(s.secrets)) {
 		all = append(all, s.secrets[name])
 	}
-	for _, kind := range []resource.Plane{resource.ClientPlane, resource.PeerPlane} {
+	for _, kind := range []identity.Plane{identity.ClientPlane, identity.PeerPlane} {
 		for _, hash := range slices.Sorted(maps.Keys(s.bundles[kind])) {
 			all = append(all, s.bundles[kind][hash])
 		}
 	}
 	for _, o := range all {
 		changed, ok := o.DeepCopyObject().(client.Object)
-		isOurs := resource.ControlledBy(o, s.cluster.UID) || resource.IsRetained(o)
-		if ok && isOurs && resource.AddMetadata(s.cluster, changed) {
+		isOurs := identity.ControlledBy(o, s.cluster.UID) || storage.IsRetained(o)
+		if ok && isOurs && identity.AddMetadata(s.cluster, changed) {
 			return &step{
 				description: "update the labels and annotations of " + kindOf(o) + " " + o.GetName(),
 				run:         func(ctx context.Context, r *Reconciler) error { return r.update(ctx, changed) },

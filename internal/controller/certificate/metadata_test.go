@@ -6,7 +6,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // spec.additionalMetadata also names two labels and an annotation that the operator sets itself. These must keep the operator's values.
@@ -24,7 +24,7 @@ func TestAddedMetadataReachesExistingSecrets(t *testing.T) {
 	w.settle()
 	objects := []client.Object{w.secret("demo-ca"), w.secret("demo-operator-tls")}
 	for _, name := range w.memberNames() {
-		objects = append(objects, w.secret(resource.LeafName(name, resource.ClientPlane)), w.secret(resource.LeafName(name, resource.PeerPlane)))
+		objects = append(objects, w.secret(identity.LeafName(name, identity.ClientPlane)), w.secret(identity.LeafName(name, identity.PeerPlane)))
 	}
 	for _, o := range objects {
 		labels, annotations := o.GetLabels(), o.GetAnnotations()

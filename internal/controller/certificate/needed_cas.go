@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // This file finds the CAs whose expiry breaks connections, and those that users can remove. It only informs: no bundle depends on it.
@@ -25,7 +26,7 @@ const (
 // neededCAs returns the CAs that the known certificates need, and those that only others may need.
 func (p *plane) neededCAs() (known, possible pki.Bundle) {
 	accepted, usages := p.memberChains(), pki.PeerUsages() // members have to accept these
-	if p.kind == resource.ClientPlane {
+	if p.kind == identity.ClientPlane {
 		known = p.serverCAs()
 		accepted = p.clientChains()
 		usages = pki.ClientUsages()
@@ -97,8 +98,8 @@ func (p *plane) serverCAs() (all pki.Bundle) {
 
 // casOfUnseen returns the CAs that may have issued certificates which the operator never sees: of clients, or of external members.
 func (p *plane) casOfUnseen(trusted pki.Bundle) pki.Bundle {
-	verifiesClients := p.kind == resource.ClientPlane && p.requiresCertificates
-	if !verifiesClients && !resource.IsJoining(p.cluster) {
+	verifiesClients := p.kind == identity.ClientPlane && p.requiresCertificates
+	if !verifiesClients && !intent.IsJoining(p.cluster) {
 		return pki.Bundle{}
 	}
 	return pki.NewBundle(slices.DeleteFunc(trusted.Certificates(), func(ca *x509.Certificate) bool {

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // certify returns a certificate for the name and key of a CA, which expires so long after noon.
@@ -43,7 +43,7 @@ func (w *world) putCAs(cas ...*x509.Certificate) {
 }
 
 // expectCAs checks whose expiry the status and the metric report, and the leftovers. An empty leftover means that there is none.
-func (w *world) expectCAs(kind resource.Plane, first *x509.Certificate, leftover string) {
+func (w *world) expectCAs(kind identity.Plane, first *x509.Certificate, leftover string) {
 	w.t.Helper()
 	status := (&clusterState{cluster: w.cluster()}).recordedStatus(kind)
 	if metric := w.expiries[string(kind)+" ca"]; !status.RootsNotAfter.Time.Equal(first.NotAfter) || !metric.Equal(first.NotAfter) {
@@ -62,8 +62,8 @@ func TestAnExpiredPredecessorIsALeftoverUntilItIsRemoved(t *testing.T) {
 	w, ca := newSecretCluster(t)
 	w.putCAs(ca.Certificate(), newUserCA(t, w, 7).endingIn(-day))
 	w.runAll()
-	w.expectCAs(resource.ClientPlane, ca.Certificate(), "in ca.crt of Secret theirs (spec.tls.client.serverSecretRef) expired on 2026-01-01")
-	w.expectCAs(resource.PeerPlane, ca.Certificate(), `CA 7" in ca.crt of Secret theirs-peer`)
+	w.expectCAs(identity.ClientPlane, ca.Certificate(), "in ca.crt of Secret theirs (spec.tls.client.serverSecretRef) expired on 2026-01-01")
+	w.expectCAs(identity.PeerPlane, ca.Certificate(), `CA 7" in ca.crt of Secret theirs-peer`)
 	if slices.Contains(w.eventReasons(), "CertificateExpires") {
 		t.Error("an Event warns of a CA that nothing needs")
 	}
@@ -89,8 +89,8 @@ func TestARenewedCACountsUntilMembersHaveRestarted(t *testing.T) {
 	w.runAll()
 	expect := func(first *x509.Certificate, leftover string) {
 		t.Helper()
-		w.expectCAs(resource.ClientPlane, first, leftover)
-		w.expectCAs(resource.PeerPlane, first, leftover)
+		w.expectCAs(identity.ClientPlane, first, leftover)
+		w.expectCAs(identity.PeerPlane, first, leftover)
 	}
 	w.putCAs(old, ca.Certificate())
 	w.settle()
@@ -108,18 +108,18 @@ func TestACAOfUnseenCertificatesCountsUntilAWeekAfterItsEnd(t *testing.T) {
 	other := newUserCA(t, w, 2).endingIn(20 * day)
 	w.putCAs(ca.Certificate(), other)
 	w.runAll()
-	w.expectCAs(resource.ClientPlane, other, "")
-	w.expectCAs(resource.PeerPlane, ca.Certificate(), "")
+	w.expectCAs(identity.ClientPlane, other, "")
+	w.expectCAs(identity.PeerPlane, ca.Certificate(), "")
 	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.Join = &v1alpha2.JoinSpec{} })
 	w.settle()
-	w.expectCAs(resource.PeerPlane, other, "")
+	w.expectCAs(identity.PeerPlane, other, "")
 	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.Join = nil })
 	w.clock.Step(26 * day)
 	w.runAll()
-	w.expectCAs(resource.ClientPlane, other, "")
+	w.expectCAs(identity.ClientPlane, other, "")
 	w.clock.Step(day)
 	w.runAll()
-	w.expectCAs(resource.ClientPlane, ca.Certificate(), "expired on 2026-01-22")
+	w.expectCAs(identity.ClientPlane, ca.Certificate(), "expired on 2026-01-22")
 }
 
 func TestAnAdditionalCACountsAndThenIsALeftover(t *testing.T) {
@@ -130,13 +130,13 @@ func TestAnAdditionalCACountsAndThenIsALeftover(t *testing.T) {
 	w.trustForClients(guests)
 	w.putSecret("further", map[string][]byte{"roots": pki.NewBundle(short).PEM()})
 	w.runAll()
-	w.expectCAs(resource.ClientPlane, short, "")
+	w.expectCAs(identity.ClientPlane, short, "")
 	w.clock.Step(30 * day)
 	w.runAll()
-	w.expectCAs(resource.ClientPlane, ca.Certificate(), "in roots of Secret further")
+	w.expectCAs(identity.ClientPlane, ca.Certificate(), "in roots of Secret further")
 	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS.Client.AdditionalCASecretRef = nil })
 	w.runAll()
-	w.expectCAs(resource.ClientPlane, ca.Certificate(), "")
+	w.expectCAs(identity.ClientPlane, ca.Certificate(), "")
 }
 
 func TestOnlyClientsNeedTheRootAboveATrustedIntermediate(t *testing.T) {
@@ -151,8 +151,8 @@ func TestOnlyClientsNeedTheRootAboveATrustedIntermediate(t *testing.T) {
 	w.settle()
 	w.startMembers()
 	w.runAll()
-	w.expectCAs(resource.ClientPlane, root, "")
-	w.expectCAs(resource.PeerPlane, intermediate, "")
+	w.expectCAs(identity.ClientPlane, root, "")
+	w.expectCAs(identity.PeerPlane, intermediate, "")
 }
 
 func TestAnExtraCertificateInAChainMayExpire(t *testing.T) {

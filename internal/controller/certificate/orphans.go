@@ -9,6 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -16,7 +18,7 @@ import (
 // Pods that a backup tool has recreated do not count.
 func (s *clusterState) readOrphans(ctx context.Context, from client.Reader) error {
 	c := s.cluster
-	if resource.HasBootstrapStarted(c) {
+	if intent.HasBootstrapStarted(c) {
 		return nil
 	}
 	var pods corev1.PodList
@@ -24,7 +26,7 @@ func (s *clusterState) readOrphans(ctx context.Context, from client.Reader) erro
 		return fmt.Errorf("list Pods: %w", err)
 	}
 	s.hasOrphans = slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool {
-		return resource.IsPreviousMember(&pod, c) && !resource.IsCopy(&pod) && pod.Status.Phase == corev1.PodRunning
+		return resource.IsPreviousMember(&pod, c) && !identity.IsCopy(&pod) && pod.Status.Phase == corev1.PodRunning
 	})
 	return nil
 }

@@ -10,8 +10,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func (w *world) changeAll(list client.ObjectList, change func(client.Object)) {
@@ -47,7 +48,7 @@ func TestOrphanedMembersKeepTheirClients(t *testing.T) {
 	}
 	w.mayReject = false
 	w.mustAccept()
-	if !resource.HasReachedTLSStage(w.cluster()) {
+	if !intent.HasReachedTLSStage(w.cluster()) {
 		t.Error("the new cluster has no certificates")
 	}
 }
@@ -56,7 +57,7 @@ func TestCopyGetsItsOwnCA(t *testing.T) {
 	t.Parallel()
 	w := newClusterWithApplication(t, autoTLS(90*day, 900*day))
 	before := w.secret("demo-ca").Data
-	w.changeAll(&corev1.PodList{}, func(o client.Object) { resource.RecordUID(o, "original") })
+	w.changeAll(&corev1.PodList{}, func(o client.Object) { identity.RecordUID(o, "original") })
 	w.mayReject = true
 	w.createAgain()
 	if equalData(before, w.secret("demo-ca").Data) {
@@ -81,11 +82,11 @@ func TestMembersOrphanedDuringACARotationKeepTheirClients(t *testing.T) {
 	if !equalData(application, w.secret("shop").Data) || !equalData(ca, w.secret("demo-ca").Data) {
 		t.Error("clients have another certificate or CA bundle")
 	}
-	if !resource.HasReachedTLSStage(w.cluster()) {
+	if !intent.HasReachedTLSStage(w.cluster()) {
 		t.Error("the new cluster has no certificates")
 	}
 
-	w.changeAll(&corev1.PodList{}, func(o client.Object) { resource.RecordUID(o, "gone") })
+	w.changeAll(&corev1.PodList{}, func(o client.Object) { identity.RecordUID(o, "gone") })
 	w.settle()
 	if equalData(application, w.secret("shop").Data) {
 		t.Error("without orphans, the application still has a certificate of the old CA")

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Anybody can create a Secret that names a cluster. So the Secrets that the cluster does not list are kept apart from its state: they
@@ -49,7 +49,7 @@ func (r *Reconciler) refuseUnlisted(ctx context.Context, key client.ObjectKey) {
 	var cluster *v1alpha2.EtcdCluster
 	for _, from := range []client.Reader{r.Client, r.APIReader} { // the cache may lack an entry that was just added
 		cluster, err = readConsent(ctx, from, key)
-		if err != nil || resource.IsDisabled(cluster) {
+		if err != nil || intent.IsDisabled(cluster) {
 			return
 		}
 		requests = slices.DeleteFunc(requests, isSettled(cluster))
@@ -90,7 +90,7 @@ func readConsent(ctx context.Context, from client.Reader, key client.ObjectKey) 
 
 // dueRefusal returns the refusal that a Secret does not show yet, or "". A certificate outlives its cluster, as the CA does.
 func dueRefusal(c *v1alpha2.EtcdCluster, secret metav1.Object) string {
-	why := resource.ApplicationRefusal(c, secret)
+	why := intent.ApplicationRefusal(c, secret)
 	_, wasIssued := secret.GetAnnotations()[v1alpha2.AnnotationCertificate]
 	isShown := !wasIssued && secret.GetAnnotations()[v1alpha2.AnnotationCertificateRefused] == why
 	if isShown || (wasIssued && c.UID == "") {

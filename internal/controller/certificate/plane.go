@@ -6,9 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 type usages = []x509.ExtKeyUsage
@@ -16,7 +17,7 @@ type usages = []x509.ExtKeyUsage
 // plane is the TLS state of one kind of connection, from clients to members or between peers, and the decision about it.
 type plane struct {
 	*clusterState
-	kind resource.Plane
+	kind identity.Plane
 
 	// enabled is true if members should use TLS on this plane. If it is false, members may still use TLS here until they restart.
 	enabled bool
@@ -56,7 +57,7 @@ type plane struct {
 // buildPlanes returns the planes on which the spec enables TLS, or members still use it.
 func (r *Reconciler) buildPlanes(s *clusterState) (planes []*plane) {
 	for _, kind := range bothPlanes {
-		wanted, mutual := resource.WantsTLS(s.cluster, kind)
+		wanted, mutual := intent.WantsTLS(s.cluster, kind)
 		if !wanted && !s.isPlaneInUse(kind) {
 			continue
 		}
@@ -66,7 +67,7 @@ func (r *Reconciler) buildPlanes(s *clusterState) (planes []*plane) {
 		}
 		p.requiresCertificates = mutual || p.membersRequireCertificates()
 		for _, m := range s.members {
-			p.certificates[m.name] = readCertificateSecret(s.secrets[resource.LeafName(m.name, kind)])
+			p.certificates[m.name] = readCertificateSecret(s.secrets[identity.LeafName(m.name, kind)])
 		}
 		if name := p.operatorSecret(); name != "" {
 			p.certificates[name] = readCertificateSecret(s.secrets[name])
@@ -101,15 +102,15 @@ func (p *plane) readApplications() {
 
 // operatorSecret returns the name of the Secret with the operator's client certificate. It is empty if the operator needs none here.
 func (p *plane) operatorSecret() string {
-	if p.kind != resource.ClientPlane || !p.requiresCertificates {
+	if p.kind != identity.ClientPlane || !p.requiresCertificates {
 		return ""
 	}
-	return resource.OperatorClientName(p.cluster.Name)
+	return identity.OperatorClientName(p.cluster.Name)
 }
 
 // requiredUsages returns the usages that a new certificate of a member must have.
 func (p *plane) requiredUsages() usages {
-	if p.kind == resource.PeerPlane {
+	if p.kind == identity.PeerPlane {
 		return pki.PeerUsages()
 	}
 	return pki.ServerUsages(p.requiresCertificates)
@@ -117,7 +118,7 @@ func (p *plane) requiredUsages() usages {
 
 // verifiedUsages returns the usages without which the other side rejects a member's certificate. It is a subset of requiredUsages.
 func (p *plane) verifiedUsages() usages {
-	if p.kind == resource.PeerPlane {
+	if p.kind == identity.PeerPlane {
 		return pki.PeerUsages()
 	}
 	return pki.ServerUsages(false)
@@ -125,7 +126,7 @@ func (p *plane) verifiedUsages() usages {
 
 // publishedCAs returns the CAs that status.tls tells both members and clients to trust. It omits those whose certificates are not found.
 func (p *plane) publishedCAs() pki.Bundle {
-	return p.knownCAs.Only(p.publishedFingerprints()).Without(resource.ClientsOnlyCAs(p.cluster, p.kind))
+	return p.knownCAs.Only(p.publishedFingerprints()).Without(intent.ClientsOnlyCAs(p.cluster, p.kind))
 }
 
 func (p *plane) publishedFingerprints() (all trust.TrustedCAs) {

@@ -19,10 +19,11 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // DefaultGrace is how long clients have to load new CAs and certificates. Kubelets update mounted Secrets and ConfigMaps within two
@@ -142,7 +143,7 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, bef
 // After each write, a live list waits up to 100 ms for the API server's own cache, and the first members wait for all these steps.
 func (s *clusterState) awaitsFirstMember() bool {
 	exists := func(m *member) bool { return m.object != nil }
-	return resource.IsFirstBootstrap(s.cluster) && len(s.pods) == 0 && !s.hasOrphans && !slices.ContainsFunc(s.members, exists)
+	return intent.IsFirstBootstrap(s.cluster) && len(s.pods) == 0 && !s.hasOrphans && !slices.ContainsFunc(s.members, exists)
 }
 
 // canSkipStatus reports whether the status can wait for a later reconcile: a new cluster already reports that its certificates are not
@@ -209,8 +210,8 @@ func (r *Reconciler) finishReconcile(
 // defaultPeerTLSAdvice returns a suffix for a refusal that blocks a new cluster. Its spec may not show why it needs certificates.
 func (s *clusterState) defaultPeerTLSAdvice() string {
 	c := s.cluster
-	isDefault := resource.PeerTLSOf(c) != nil && (c.Spec.TLS == nil || c.Spec.TLS.Peer == nil)
-	if !isDefault || !resource.IsFirstBootstrap(c) || resource.StageOf(c, resource.PeerPlane) != v1alpha2.TLSPlain {
+	isDefault := intent.PeerTLSOf(c) != nil && (c.Spec.TLS == nil || c.Spec.TLS.Peer == nil)
+	if !isDefault || !intent.IsFirstBootstrap(c) || intent.StageOf(c, identity.PeerPlane) != v1alpha2.TLSPlain {
 		return ""
 	}
 	return "; TLS between members needs a ConfigMap, a Secret for the CA and one for each member: allow them, or set spec.tls.plaintextPeers"

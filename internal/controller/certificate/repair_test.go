@@ -11,6 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -76,7 +78,7 @@ func TestDeletedOrDamagedObjectsAreRestored(t *testing.T) {
 			w.expectCondition(v1alpha2.ReasonCertificatesValid)
 			for _, name := range w.memberNames() {
 				for _, kind := range bothPlanes {
-					if !w.certificateIn(resource.LeafName(name, kind)).holds(w.running[name].shows[kind].Leaf()) {
+					if !w.certificateIn(identity.LeafName(name, kind)).holds(w.running[name].shows[kind].Leaf()) {
 						t.Errorf("%s does not show the certificate in its Secret", name)
 					}
 				}
@@ -91,7 +93,7 @@ func TestDeletedOrDamagedObjectsAreRestored(t *testing.T) {
 func (w *world) deleteCertificates() {
 	for _, name := range w.memberNames() {
 		for _, kind := range bothPlanes {
-			w.deleteSecret(resource.LeafName(name, kind))
+			w.deleteSecret(identity.LeafName(name, kind))
 		}
 	}
 }
@@ -174,7 +176,7 @@ func TestNameConflictIsReported(t *testing.T) {
 	left.OwnerReferences = nil // as if a backup tool had restored the Secret
 	kubetest.Must(t, w.store.Update(t.Context(), left))
 	w.settle()
-	if now := w.secret("demo-ca"); !resource.ControlledBy(now, "u1") || now.Data["x"] != nil || !resource.HasReachedTLSStage(w.cluster()) {
+	if now := w.secret("demo-ca"); !identity.ControlledBy(now, "u1") || now.Data["x"] != nil || !intent.HasReachedTLSStage(w.cluster()) {
 		t.Errorf("the Secret is not replaced: %v", now)
 	}
 }
@@ -236,7 +238,7 @@ func (w *world) lastToShow(issuer string) (last string) {
 		if w.certificateIn(name+"-peer-tls").material.Leaf().Issuer.String() != issuer {
 			return ""
 		}
-		if w.running[name].shows[resource.PeerPlane].Leaf().Issuer.String() != issuer {
+		if w.running[name].shows[identity.PeerPlane].Leaf().Issuer.String() != issuer {
 			last = name
 		}
 	}
@@ -251,17 +253,17 @@ func TestUnneededObjectsAreDeleted(t *testing.T) {
 	kubetest.Must(t, w.store.Delete(t.Context(), w.memberNamed(removed)))
 	w.runAll()
 	for _, kind := range bothPlanes {
-		if w.secret(resource.LeafName(removed, kind)) != nil || w.secret(resource.LeafName(w.memberNames()[1], kind)) == nil {
+		if w.secret(identity.LeafName(removed, kind)) != nil || w.secret(identity.LeafName(w.memberNames()[1], kind)) == nil {
 			t.Errorf("the wrong Secrets were deleted on the %s plane", kind)
 		}
 	}
 	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = &v1alpha2.EtcdClusterTLS{PlaintextPeers: true} })
 	w.settle()
-	if w.secret(resource.LeafName(w.memberNames()[1], resource.PeerPlane)) == nil || w.cluster().Status.TLS == nil {
+	if w.secret(identity.LeafName(w.memberNames()[1], identity.PeerPlane)) == nil || w.cluster().Status.TLS == nil {
 		t.Error("objects were deleted that members still use")
 	}
 	w.runAll()
-	if w.secret(resource.LeafName(w.memberNames()[1], resource.PeerPlane)) != nil || w.cluster().Status.TLS != nil ||
+	if w.secret(identity.LeafName(w.memberNames()[1], identity.PeerPlane)) != nil || w.cluster().Status.TLS != nil ||
 		w.secret("demo-operator-tls") != nil || w.secret("demo-ca") != nil || w.secret("demo-peer-ca") != nil ||
 		len(w.cluster().Status.Conditions) > 0 {
 		t.Errorf("left over: %v", w.cluster().Status)
@@ -355,7 +357,7 @@ func TestSecretOfAnotherClusterIsANameConflict(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, autoTLS(90*day, 900*day))
 	other := &v1alpha2.EtcdCluster{Namespace: demo.Namespace, Name: "demo-peer", UID: "u2"}
-	secret := resource.CertificateSecret(other, resource.CASecretName(other.Name, resource.ClientPlane), "")
+	secret := resource.CertificateSecret(other, identity.CASecretName(other.Name, identity.ClientPlane), "")
 	kubetest.Must(t, w.store.Create(t.Context(), secret))
 	for range 20 {
 		_, _ = w.pass()

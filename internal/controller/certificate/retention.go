@@ -9,7 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // The operator's CAs stay as long as the volumes do. So the clients of a deleted cluster can connect to its successor.
@@ -23,20 +24,20 @@ func (s *clusterState) readRetainedVolumes(ctx context.Context, from client.Read
 		return fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
 	s.hasRetainedVolumes = slices.ContainsFunc(pvcs.Items, func(pvc corev1.PersistentVolumeClaim) bool {
-		return resource.IsRetainedVolume(&pvc) && pvc.DeletionTimestamp == nil
+		return storage.IsRetainedVolume(&pvc) && pvc.DeletionTimestamp == nil
 	})
 	return nil
 }
 
 // retainCAs returns the step that removes or restores the owner of a CA's Secret, or nil.
 func (s *clusterState) retainCAs() *step {
-	for _, kind := range []resource.Plane{resource.ClientPlane, resource.PeerPlane} {
-		secret := s.secrets[resource.CASecretName(s.cluster.Name, kind)]
+	for _, kind := range []identity.Plane{identity.ClientPlane, identity.PeerPlane} {
+		secret := s.secrets[identity.CASecretName(s.cluster.Name, kind)]
 		if secret == nil {
 			continue
 		}
 		changed := secret.DeepCopy()
-		resource.SetRetained(s.cluster, changed, s.hasRetainedVolumes)
+		storage.SetRetained(s.cluster, changed, s.hasRetainedVolumes)
 		if len(changed.OwnerReferences) == len(secret.OwnerReferences) {
 			continue
 		}

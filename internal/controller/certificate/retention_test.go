@@ -7,8 +7,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func TestCAsStayAsLongAsTheVolumes(t *testing.T) {
@@ -17,17 +19,17 @@ func TestCAsStayAsLongAsTheVolumes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, autoTLS(90*day, 900*day))
 			w.settle()
-			ca := resource.CASecretName(demo.Name, resource.ClientPlane)
-			if resource.IsRetained(w.secret(ca)) {
+			ca := identity.CASecretName(demo.Name, identity.ClientPlane)
+			if storage.IsRetained(w.secret(ca)) {
 				t.Error("the CA would outlive a cluster without volumes")
 			}
 			first := w.cluster()
 			pvc := resource.PVC(resource.Member(first, resource.MemberIntent{Ordinal: 1}))
-			resource.ApplyRetention(first, pvc)
+			storage.ApplyRetention(first, pvc)
 			kubetest.MustCreate(t, w.store, pvc)
 			w.settle()
 			before := w.secret(ca)
-			if !resource.IsRetained(before) {
+			if !storage.IsRetained(before) {
 				t.Fatal("the CA would be deleted with the cluster")
 			}
 
@@ -40,7 +42,7 @@ func TestCAsStayAsLongAsTheVolumes(t *testing.T) {
 			w.settle()
 			after := w.secret(ca)
 			isSame := string(after.Data[corev1.TLSPrivateKeyKey]) == string(before.Data[corev1.TLSPrivateKeyKey])
-			if isSame != keepsVolume || resource.IsRetained(after) != keepsVolume {
+			if isSame != keepsVolume || storage.IsRetained(after) != keepsVolume {
 				t.Errorf("the next cluster has the same CA: %t, with the owners %v", isSame, after.OwnerReferences)
 			}
 		})
@@ -52,7 +54,7 @@ func (w *world) deleteWithOwnedSecrets(c *v1alpha2.EtcdCluster) {
 	var secrets corev1.SecretList
 	kubetest.Must(w.t, w.store.List(w.t.Context(), &secrets))
 	for i := range secrets.Items {
-		if secret := &secrets.Items[i]; resource.HasOwner(secret, c.UID) {
+		if secret := &secrets.Items[i]; identity.HasOwner(secret, c.UID) {
 			kubetest.Must(w.t, w.store.Delete(w.t.Context(), secret))
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
@@ -39,7 +39,7 @@ func SecretMetadata() *metav1.PartialObjectMetadata {
 
 // clustersReferencing returns the clusters whose spec names a Secret, and the cluster from which the Secret requests a certificate.
 func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.PartialObjectMetadata) (requests []reconcile.Request) {
-	if cluster := resource.RequestedCluster(secret); cluster.Name != "" && r.canRead(ctx, cluster) {
+	if cluster := intent.RequestedCluster(secret); cluster.Name != "" && r.canRead(ctx, cluster) {
 		requests = append(requests, reconcile.Request{NamespacedName: cluster})
 	}
 	return append(requests, watch.ByReference(ctx, r.Client, secret, "certificates", referencedSecrets)...)
@@ -64,7 +64,7 @@ func TrimMetadata(o *metav1.PartialObjectMetadata) *metav1.PartialObjectMetadata
 	}
 	trimmed := SecretMetadata()
 	trimmed.ObjectMeta = metav1.ObjectMeta{Namespace: o.Namespace, Name: o.Name, UID: o.UID, ResourceVersion: o.ResourceVersion}
-	cluster := resource.RequestedCluster(o)
+	cluster := intent.RequestedCluster(o)
 	if cluster.Name != "" {
 		trimmed.Labels = keep(o.Labels, v1alpha2.LabelClientCertificateOf, v1alpha2.LabelClusterNamespace)
 	}

@@ -4,8 +4,9 @@ import (
 	"crypto/x509"
 	"slices"
 
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Keys in the client CA's Secret, for programs that sign client certificates themselves. Kamaji reads one file: it signs with the first
@@ -40,10 +41,10 @@ func (a *caSecret) publishSigner(p *plane, data map[string][]byte) {
 // Members still accept it, but there is no signer until it is replaced. During a join it stays, because external members may trust only its
 // CA.
 func (p *plane) needsOwnCA(operator *x509.Certificate) bool {
-	if !p.source.issues || resource.IsJoining(p.cluster) {
+	if !p.source.issues || intent.IsJoining(p.cluster) {
 		return false
 	}
-	secret := p.secrets[resource.CASecretName(p.cluster.Name, p.kind)]
+	secret := p.secrets[identity.CASecretName(p.cluster.Name, p.kind)]
 	isIssuer := func(ca pki.CA) bool { return operator.CheckSignatureFrom(ca.Certificate()) == nil }
 	return secret != nil && !slices.ContainsFunc(parseCAs(secret), isIssuer)
 }

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Kamaji may read the Secret after any write, and restarts its tenants with what it finds.
@@ -61,10 +61,10 @@ func (w *world) checkSigner() string {
 	trusted, err := pki.ParseBundle(secret.Data[signerChain])
 	kubetest.Must(w.t, err)
 	for name, p := range w.running {
-		if !slices.Contains(p.trusts[resource.ClientPlane].Fingerprints(), pki.Fingerprint(signer.Leaf)) {
+		if !slices.Contains(p.trusts[identity.ClientPlane].Fingerprints(), pki.Fingerprint(signer.Leaf)) {
 			w.t.Fatalf("%s rejects certificates of %s", name, signer.Leaf.Subject)
 		}
-		if presented := p.shows[resource.ClientPlane]; len(pki.TrustedBy(presented.Chain, trusted, pki.ServerUsages(false), w.clock.Now())) == 0 {
+		if presented := p.shows[identity.ClientPlane]; len(pki.TrustedBy(presented.Chain, trusted, pki.ServerUsages(false), w.clock.Now())) == 0 {
 			w.t.Fatalf("the signer's clients reject %s, which shows %s", name, presented)
 		}
 	}

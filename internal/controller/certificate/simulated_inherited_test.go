@@ -11,7 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -27,7 +30,7 @@ func (w *world) inherit() {
 	for _, name := range w.memberNames() {
 		w.startInherited(name)
 	}
-	w.clientTrust = w.running[w.memberNames()[0]].trusts[resource.ClientPlane]
+	w.clientTrust = w.running[w.memberNames()[0]].trusts[identity.ClientPlane]
 }
 
 // startInherited starts a Pod as version 0.5 does.
@@ -35,13 +38,13 @@ func (w *world) startInherited(name string) {
 	w.t.Helper()
 	pod := &corev1.Pod{
 		Namespace: demo.Namespace, Name: name, UID: types.UID("inherited " + name),
-		Spec:   corev1.PodSpec{Containers: []corev1.Container{{Name: resource.EtcdContainer, Command: []string{"etcd"}}}},
+		Spec:   corev1.PodSpec{Containers: []corev1.Container{{Name: memberpod.EtcdContainer, Command: []string{"etcd"}}}},
 		Status: corev1.PodStatus{Phase: corev1.PodRunning},
 	}
-	p := &process{trusts: map[resource.Plane]pki.Bundle{}, shows: map[resource.Plane]pki.Material{}, mounts: map[resource.Plane]string{}}
+	p := &process{trusts: map[identity.Plane]pki.Bundle{}, shows: map[identity.Plane]pki.Material{}, mounts: map[identity.Plane]string{}}
 	etcd := &pod.Spec.Containers[0]
 	for _, kind := range bothPlanes {
-		secured, mutual := resource.WantsTLS(w.cluster(), kind)
+		secured, mutual := intent.WantsTLS(w.cluster(), kind)
 		if !secured {
 			continue
 		}
@@ -56,7 +59,7 @@ func (w *world) startInherited(name string) {
 		if p.shows[kind] = m; mutual {
 			p.trusts[kind] = m.Bundle
 		}
-		if kind == resource.PeerPlane {
+		if kind == identity.PeerPlane {
 			etcd.Command = append(etcd.Command, "--listen-peer-urls=https://0.0.0.0:2380", "--peer-cert-file=tls.crt")
 		} else {
 			etcd.Command = append(etcd.Command, "--cert-file=tls.crt")
@@ -70,7 +73,7 @@ func (w *world) startInherited(name string) {
 func (w *world) convert() {
 	w.t.Helper()
 	c := w.cluster()
-	if !resource.HasReachedTLSStage(c) {
+	if !intent.HasReachedTLSStage(c) {
 		w.t.Fatalf("the certificates are not ready: %+v", c.Status)
 	}
 	for n := range c.Status.LastOrdinal {
@@ -80,7 +83,7 @@ func (w *world) convert() {
 		m, pod := w.memberNamed(name), &corev1.Pod{}
 		kubetest.Must(w.t, w.store.Get(w.t.Context(), types.NamespacedName{Namespace: demo.Namespace, Name: name}, pod))
 		pod.Labels = resource.Pod(m, resource.PodIntent{VolumeUID: "v"}).Labels
-		resource.RecordTrust(m, pod)
+		memberpod.RecordTrust(m, pod)
 		kubetest.Must(w.t, w.store.Update(w.t.Context(), pod))
 	}
 	w.change(func(c *v1alpha2.EtcdCluster) {
@@ -108,8 +111,8 @@ func (w *world) mustHaveCopies() {
 	for _, kind := range bothPlanes {
 		source := w.sourceSecret(kind)
 		for _, name := range w.memberNames() {
-			if source != "" && !w.certificateIn(resource.LeafName(name, kind)).holds(w.certificateIn(source).material.Leaf()) {
-				w.t.Errorf("%s has another certificate than Secret %s", resource.LeafName(name, kind), source)
+			if source != "" && !w.certificateIn(identity.LeafName(name, kind)).holds(w.certificateIn(source).material.Leaf()) {
+				w.t.Errorf("%s has another certificate than Secret %s", identity.LeafName(name, kind), source)
 			}
 		}
 	}
@@ -117,7 +120,7 @@ func (w *world) mustHaveCopies() {
 
 // sourceSecret returns the Secret with the certificate that all members share on a plane (client or peer connections). It is empty
 // if they do not use TLS there.
-func (w *world) sourceSecret(kind resource.Plane) string {
+func (w *world) sourceSecret(kind identity.Plane) string {
 	w.t.Helper()
 	source, _ := referencesOn(w.cluster(), kind)
 	for _, o := range desiredCertificates(w.cluster(), kind) {
@@ -135,12 +138,12 @@ func (w *world) sourceSecret(kind resource.Plane) string {
 func (w *world) mustConnectRestarted() {
 	w.t.Helper()
 	accepts := func(p, other *process) bool {
-		chain := other.shows[resource.PeerPlane].Chain
-		return len(pki.TrustedBy(chain, p.trusts[resource.PeerPlane], pki.PeerUsages(), w.clock.Now())) > 0
+		chain := other.shows[identity.PeerPlane].Chain
+		return len(pki.TrustedBy(chain, p.trusts[identity.PeerPlane], pki.PeerUsages(), w.clock.Now())) > 0
 	}
 	for name, p := range w.running {
 		for other, q := range w.running {
-			if p.mounts[resource.PeerPlane] == resource.LeafName(name, resource.PeerPlane) && (!accepts(p, q) || !accepts(q, p)) {
+			if p.mounts[identity.PeerPlane] == identity.LeafName(name, identity.PeerPlane) && (!accepts(p, q) || !accepts(q, p)) {
 				w.t.Errorf("the restarted member %s and member %s do not both accept the certificate of the other", name, other)
 			}
 		}
@@ -167,8 +170,8 @@ func mustTrustInSecrets(t *testing.T, w *world) {
 	t.Helper()
 	for name, p := range w.running {
 		for kind := range p.shows {
-			stored := w.certificateIn(resource.LeafName(name, kind))
-			if published := w.cluster().Status.TLS; stored.material.Bundle.Hash() != resource.BundleOf(w.cluster(), kind) {
+			stored := w.certificateIn(identity.LeafName(name, kind))
+			if published := w.cluster().Status.TLS; stored.material.Bundle.Hash() != intent.BundleOf(w.cluster(), kind) {
 				t.Errorf("ca.crt of Secret %s has %v, but members trust %+v", stored.secret.Name, stored.material.Bundle.Fingerprints(), published)
 			}
 		}

@@ -10,7 +10,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -19,7 +22,7 @@ import (
 func (w *world) startMembers() {
 	w.t.Helper()
 	c := w.cluster()
-	if !resource.HasReachedTLSStage(c) {
+	if !intent.HasReachedTLSStage(c) {
 		w.t.Fatalf("the certificates are not ready: %+v", c.Status.TLS)
 	}
 	for n := range c.Status.LastOrdinal {
@@ -37,7 +40,7 @@ func (w *world) addMember() {
 	w.t.Helper()
 	w.change(func(c *v1alpha2.EtcdCluster) {
 		c.Status.LastOrdinal++
-		c.Status.InitialMembers = append(c.Status.InitialMembers, resource.MemberName(c.Name, c.UID, c.Status.LastOrdinal))
+		c.Status.InitialMembers = append(c.Status.InitialMembers, identity.MemberName(c.Name, c.UID, c.Status.LastOrdinal))
 	})
 	c := w.cluster()
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), resource.Member(c, resource.MemberIntent{Ordinal: c.Status.LastOrdinal})))
@@ -59,17 +62,17 @@ func (w *world) startPod(name string) {
 	pod.UID = types.UID(fmt.Sprintf("%s-%d", name, w.restarts))
 	pod.Status.Phase = corev1.PodRunning
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), pod))
-	p := &process{trusts: map[resource.Plane]pki.Bundle{}, shows: map[resource.Plane]pki.Material{}, mounts: map[resource.Plane]string{}}
+	p := &process{trusts: map[identity.Plane]pki.Bundle{}, shows: map[identity.Plane]pki.Material{}, mounts: map[identity.Plane]string{}}
 	for _, kind := range bothPlanes {
-		hash, secured := resource.PodTrust(pod, demo.Name, kind)
+		hash, secured := memberpod.PodTrust(pod, demo.Name, kind)
 		if !secured {
 			continue
 		}
-		p.mounts[kind] = resource.LeafName(name, kind)
+		p.mounts[kind] = identity.LeafName(name, kind)
 		p.shows[kind] = w.certificateIn(p.mounts[kind]).material
 		if hash != "" {
 			trust := &corev1.ConfigMap{}
-			key := types.NamespacedName{Namespace: demo.Namespace, Name: resource.TrustName(demo.Name, kind, hash)}
+			key := types.NamespacedName{Namespace: demo.Namespace, Name: identity.TrustName(demo.Name, kind, hash)}
 			kubetest.Must(w.t, w.store.Get(w.t.Context(), key, trust))
 			bundle, err := pki.ParseBundle([]byte(trust.Data["ca.crt"]))
 			kubetest.Must(w.t, err)
@@ -111,11 +114,11 @@ func (w *world) restartOutdated() (restarted bool) {
 	together := c.Status.TLS != nil && c.Status.TLS.Peer != nil && c.Status.TLS.Peer.AtOnce
 	for _, name := range slices.Sorted(maps.Keys(w.running)) {
 		m := w.memberNamed(name)
-		wanted := resource.DesiredPeerURL(c, name)
-		if d := resource.Differences(c, m, false); len(d.Restart) == 0 && wanted == m.Spec.PeerURL {
+		wanted := intent.DesiredPeerURL(c, name)
+		if d := intent.Differences(c, m, false); len(d.Restart) == 0 && wanted == m.Spec.PeerURL {
 			continue
 		}
-		resource.UpdateForRestart(c, m, wanted, false)
+		intent.UpdateForRestart(c, m, wanted, false)
 		kubetest.Must(w.t, w.store.Update(w.t.Context(), m))
 		w.startPod(name)
 		if restarted = true; !together {
@@ -132,7 +135,7 @@ func (w *world) tlsState() map[string]string {
 	for _, kind := range bothPlanes {
 		all[string(kind)+" presented"] = fmt.Sprint(w.serials(kind))
 		for _, name := range w.memberNames() {
-			all[resource.LeafName(name, kind)] = w.certificateIn(resource.LeafName(name, kind)).material.String()
+			all[identity.LeafName(name, kind)] = w.certificateIn(identity.LeafName(name, kind)).material.String()
 		}
 	}
 	all["client"], all["peer"] = w.cluster().Status.TLS.Client.Bundle, w.cluster().Status.TLS.Peer.Bundle

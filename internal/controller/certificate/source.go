@@ -6,9 +6,10 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // certificateSource has the certificates and CAs that are available for one plane (client or peer connections). autoSource, secretSource
@@ -42,7 +43,7 @@ type offer struct {
 // until all members use the new source: for members that join, and for certificates that expire.
 func (r *Reconciler) sourceFor(p *plane) certificateSource {
 	s := r.specSource(p)
-	if secret := p.secrets[resource.CASecretName(p.cluster.Name, p.kind)]; secret != nil && !s.issues {
+	if secret := p.secrets[identity.CASecretName(p.cluster.Name, p.kind)]; secret != nil && !s.issues {
 		for _, ca := range parseCAs(secret) {
 			p.knownCAs = p.knownCAs.With(pki.NewBundle(ca.Certificate()))
 			s.addOffers(p, ca, v1alpha2.AutoCertificates{})
@@ -52,16 +53,16 @@ func (r *Reconciler) sourceFor(p *plane) certificateSource {
 }
 
 func (r *Reconciler) specSource(p *plane) certificateSource {
-	tls, peer := p.cluster.Spec.TLS, resource.PeerTLSOf(p.cluster)
+	tls, peer := p.cluster.Spec.TLS, intent.PeerTLSOf(p.cluster)
 	switch {
 	case !p.enabled:
 		return r.formerSource(p)
-	case p.kind == resource.ClientPlane && tls.Client.Auto != nil:
+	case p.kind == identity.ClientPlane && tls.Client.Auto != nil:
 		return r.autoSource(p, tls.Client.Auto.AutoCertificates)
-	case p.kind == resource.PeerPlane && peer.Auto != nil:
+	case p.kind == identity.PeerPlane && peer.Auto != nil:
 		return r.autoSource(p, peer.Auto.AutoCertificates)
-	case p.kind == resource.ClientPlane && tls.Client.ServerSecretRef != nil,
-		p.kind == resource.PeerPlane && peer.SecretRef != nil:
+	case p.kind == identity.ClientPlane && tls.Client.ServerSecretRef != nil,
+		p.kind == identity.PeerPlane && peer.SecretRef != nil:
 		return secretSource(p)
 	case len(desiredCertificates(p.cluster, p.kind)) > 0:
 		return certManagerSource(p)
@@ -74,7 +75,7 @@ func (r *Reconciler) specSource(p *plane) certificateSource {
 // formerSource returns the source for a plane on which the spec no longer enables TLS, while members still use it. A CA of the operator
 // continues to issue. The spec no longer names any other source, so members keep the certificates that they have.
 func (r *Reconciler) formerSource(p *plane) certificateSource {
-	if p.secrets[resource.CASecretName(p.cluster.Name, p.kind)] == nil && !p.needsDeletedCA() {
+	if p.secrets[identity.CASecretName(p.cluster.Name, p.kind)] == nil && !p.needsDeletedCA() {
 		return certificateSource{}
 	}
 	return r.autoSource(p, v1alpha2.AutoCertificates{})
@@ -83,8 +84,8 @@ func (r *Reconciler) formerSource(p *plane) certificateSource {
 // needsDeletedCA reports whether a member cannot start without a new certificate, in a cluster that had a CA of the operator.
 func (p *plane) needsDeletedCA() bool {
 	isOwn := func(ca *x509.Certificate) bool { return pki.IsCAOf(p.cluster.Name, ca) }
-	successor := resource.SuccessorName(p.cluster)
-	successorWaits := successor != "" && !p.certificates[successor].usable && resource.StageOf(p.cluster, p.kind) != v1alpha2.TLSPlain
+	successor := intent.SuccessorName(p.cluster)
+	successorWaits := successor != "" && !p.certificates[successor].usable && intent.StageOf(p.cluster, p.kind) != v1alpha2.TLSPlain
 	isNeeded := successorWaits || slices.ContainsFunc(p.members, p.hasLostSecret)
 	return isNeeded && slices.ContainsFunc(p.publishedCAs().Certificates(), isOwn)
 }
@@ -93,7 +94,7 @@ func (p *plane) needsDeletedCA() bool {
 // certificates of them, and the operator does not know these clients. Such a CA is kept until it expires. Its expiry alone causes no
 // restart: it is removed when the wanted CAs change the next time.
 func (p *plane) keepFormerClientCAs(want pki.Bundle) pki.Bundle {
-	if p.kind != resource.ClientPlane || !p.requiresCertificates || p.dropsFormerClientCAs() {
+	if p.kind != identity.ClientPlane || !p.requiresCertificates || p.dropsFormerClientCAs() {
 		return want
 	}
 	var former []*x509.Certificate

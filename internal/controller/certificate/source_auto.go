@@ -12,9 +12,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // This file implements tls.*.auto: the operator creates a CA for each plane (client or peer connections) and issues all certificates.
@@ -43,7 +46,7 @@ type caSecret struct {
 // reconcile creates a new CA.
 func (r *Reconciler) autoSource(p *plane, durations v1alpha2.AutoCertificates) certificateSource {
 	s := certificateSource{issues: true}
-	name := resource.CASecretName(p.cluster.Name, p.kind)
+	name := identity.CASecretName(p.cluster.Name, p.kind)
 	secret := p.secrets[name]
 	if secret == nil {
 		s.firstStep = p.createCA(nil, durations)
@@ -91,7 +94,7 @@ func parseCAs(secret *corev1.Secret) (all []pki.CA) {
 func (a *caSecret) isReplacementDue(p *plane) bool {
 	c := a.current.Certificate()
 	renew := pki.RenewAt(c, p.cluster.Name)
-	if resource.IsJoining(p.cluster) || a.secret.Annotations[pki.AnnotationCopiedCA] == pki.Fingerprint(c) {
+	if intent.IsJoining(p.cluster) || a.secret.Annotations[pki.AnnotationCopiedCA] == pki.Fingerprint(c) {
 		renew = pki.LastRenewal(c) // external members and their clients trust no other CA
 	}
 	urgent := renew.Add(c.NotAfter.Sub(renew) / 2)
@@ -103,7 +106,7 @@ func (a *caSecret) isReplacementDue(p *plane) bool {
 // createCA returns the step that creates the CA, or replaces the current CA if before is not nil. A replaced CA stays in the Secret while
 // it is valid.
 func (p *plane) createCA(before *caSecret, durations v1alpha2.AutoCertificates) *step {
-	name := resource.CASecretName(p.cluster.Name, p.kind)
+	name := identity.CASecretName(p.cluster.Name, p.kind)
 	description := "create CA in Secret " + name
 	if before != nil {
 		description = fmt.Sprintf("replace CA %s in Secret %s", pki.Fingerprint(before.current.Certificate()), name)
@@ -123,7 +126,7 @@ func (p *plane) createCA(before *caSecret, durations v1alpha2.AutoCertificates) 
 		if before == nil {
 			secret := resource.CertificateSecret(p.cluster, name, "")
 			secret.Data = data
-			resource.SetRetained(p.cluster, secret, p.hasRetainedVolumes)
+			storage.SetRetained(p.cluster, secret, p.hasRetainedVolumes)
 			if err := r.keepPreviousCA(ctx, p, secret); err != nil {
 				return err
 			}
@@ -208,7 +211,7 @@ func (s *certificateSource) addOffers(p *plane, by pki.CA, durations v1alpha2.Au
 func (p *plane) leafRequest(to string, life time.Duration, random io.Reader) pki.LeafRequest {
 	dns, ips := p.memberNames(to)
 	r := pki.LeafRequest{DNSNames: dns, IPs: ips, Usages: p.requiredUsages(), Life: life, Now: p.now, Random: random}
-	if p.kind == resource.PeerPlane {
+	if p.kind == identity.PeerPlane {
 		r.CommonName = to
 	}
 	return r

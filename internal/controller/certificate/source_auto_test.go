@@ -13,9 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const day = 24 * time.Hour
@@ -38,22 +38,22 @@ func TestInitialMembersGetCertificatesBeforeTheyStart(t *testing.T) {
 		t.Error("clients and peers have the same CA, so a client could pose as a member")
 	}
 	for _, name := range w.memberNames() {
-		for kind, ca := range map[resource.Plane]pki.Material{resource.ClientPlane: client, resource.PeerPlane: peer} {
+		for kind, ca := range map[identity.Plane]pki.Material{identity.ClientPlane: client, identity.PeerPlane: peer} {
 			need := pki.Need{
 				Names: []string{name + ".demo.ns.svc", name + ".demo.ns.svc.cluster.local", "localhost", "127.0.0.1"}, Usages: pki.PeerUsages(),
 				Bundle: pki.NewBundle(ca.Leaf()), Now: noon,
 			}
-			if kind == resource.ClientPlane {
+			if kind == identity.ClientPlane {
 				need.Names = append(need.Names, "demo", "demo.ns.svc", "*.demo.ns.svc", "demo-client", "demo-client.ns.svc",
 					"demo-client.ns.svc.cluster.local", "demo.ns.svc.cluster.local")
 			}
-			secret := w.secret(resource.LeafName(name, kind))
+			secret := w.secret(identity.LeafName(name, kind))
 			m, err := pki.Check(secret.Name, secret.Data, need)
 			kubetest.Must(t, err)
-			if kind == resource.ClientPlane && m.Leaf().Subject.CommonName != "" {
+			if kind == identity.ClientPlane && m.Leaf().Subject.CommonName != "" {
 				t.Errorf("%s could log in as %s", secret.Name, m.Leaf().Subject)
 			}
-			if !resource.ControlledBy(secret, "u1") || secret.Type != corev1.SecretTypeTLS {
+			if !identity.ControlledBy(secret, "u1") || secret.Type != corev1.SecretTypeTLS {
 				t.Errorf("Secret %s: %v, %s", secret.Name, secret.OwnerReferences, secret.Type)
 			}
 		}
@@ -108,7 +108,7 @@ func TestCertificatesAreRenewedOneAtATimeWithoutRestart(t *testing.T) {
 	w.settle()
 	w.startMembers()
 	w.runAll()
-	before := slices.Concat(w.serials(resource.ClientPlane), w.serials(resource.PeerPlane))
+	before := slices.Concat(w.serials(identity.ClientPlane), w.serials(identity.PeerPlane))
 	since := w.secret("demo-operator-tls").Annotations[v1alpha2.AnnotationCertificateSince]
 	w.clock.Step(60 * day)
 	for range 10 {
@@ -116,7 +116,7 @@ func TestCertificatesAreRenewedOneAtATimeWithoutRestart(t *testing.T) {
 		for _, kind := range bothPlanes {
 			waiting := 0
 			for name, p := range w.running {
-				if !w.certificateIn(resource.LeafName(name, kind)).holds(p.shows[kind].Leaf()) {
+				if !w.certificateIn(identity.LeafName(name, kind)).holds(p.shows[kind].Leaf()) {
 					waiting++
 				}
 			}
@@ -133,7 +133,7 @@ func TestCertificatesAreRenewedOneAtATimeWithoutRestart(t *testing.T) {
 		t.Errorf("the operator has %s with the annotated time %s, want a renewed certificate and the unchanged time %s",
 			operator.material, again, since)
 	}
-	for _, serial := range slices.Concat(w.serials(resource.ClientPlane), w.serials(resource.PeerPlane)) {
+	for _, serial := range slices.Concat(w.serials(identity.ClientPlane), w.serials(identity.PeerPlane)) {
 		if slices.Contains(before, serial) {
 			t.Errorf("%s is still presented", serial)
 		}
@@ -159,7 +159,7 @@ func TestCAReplacementKeepsAllConnections(t *testing.T) {
 		w.runAll()
 	}
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
-	for name, kind := range map[string]resource.Plane{"demo-ca": resource.ClientPlane, "demo-peer-ca": resource.PeerPlane} {
+	for name, kind := range map[string]identity.Plane{"demo-ca": identity.ClientPlane, "demo-peer-ca": identity.PeerPlane} {
 		secret, p := w.secret(name), w.certificateIn(name)
 		fingerprint := pki.Fingerprint(p.material.Leaf())
 		if fingerprint == old[name] || secret.Data[formerKey] != nil || p.material.Bundle.Hash() != pki.NewBundle(p.material.Leaf()).Hash() {
@@ -236,7 +236,7 @@ func TestPreviousCAIssuesUntilAllMembersTrustTheNewOne(t *testing.T) {
 		}
 	}
 	first := w.memberNames()[0]
-	if w.certificateIn(first + "-peer-tls").holds(w.running[first].shows[resource.PeerPlane].Leaf()) {
+	if w.certificateIn(first + "-peer-tls").holds(w.running[first].shows[identity.PeerPlane].Leaf()) {
 		t.Error("the due certificate was not renewed by the previous CA")
 	}
 	w.startPod(w.memberNames()[3])
@@ -402,11 +402,11 @@ func TestCertificatesCoverClientsOutsideKubernetes(t *testing.T) {
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 	for name, p := range w.running {
 		for _, host := range []string{"etcd.example.com", "203.0.113.7"} {
-			if err := p.shows[resource.ClientPlane].Leaf().VerifyHostname(host); err != nil {
+			if err := p.shows[identity.ClientPlane].Leaf().VerifyHostname(host); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
-		if p.shows[resource.PeerPlane].Leaf().VerifyHostname("etcd.example.com") == nil {
+		if p.shows[identity.PeerPlane].Leaf().VerifyHostname("etcd.example.com") == nil {
 			t.Errorf("%s has the name also in its certificate for peers", name)
 		}
 	}

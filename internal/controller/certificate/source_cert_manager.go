@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -39,19 +40,19 @@ type desiredCertificate struct {
 }
 
 // desiredCertificates returns the Certificates that the spec requires for a plane.
-func desiredCertificates(c *v1alpha2.EtcdCluster, kind resource.Plane) (all []desiredCertificate) {
+func desiredCertificates(c *v1alpha2.EtcdCluster, kind identity.Plane) (all []desiredCertificate) {
 	tls := c.Spec.TLS
 	switch {
 	case tls == nil:
-	case kind == resource.PeerPlane && tls.Peer != nil && tls.Peer.CertManager != nil:
-		name := secretReference{resource.LeafName(c.Name, kind), "peer.certManager.issuerRef"}
+	case kind == identity.PeerPlane && tls.Peer != nil && tls.Peer.CertManager != nil:
+		name := secretReference{identity.LeafName(c.Name, kind), "peer.certManager.issuerRef"}
 		all = append(all, desiredCertificate{name, tls.Peer.CertManager.IssuerRef, tls.Peer.CertManager.CertManagerCertificates, false})
-	case kind == resource.ClientPlane && tls.Client != nil && tls.Client.CertManager != nil:
+	case kind == identity.ClientPlane && tls.Client != nil && tls.Client.CertManager != nil:
 		settings := tls.Client.CertManager.CertManagerCertificates
-		name := secretReference{resource.LeafName(c.Name, kind), "client.certManager.serverIssuerRef"}
+		name := secretReference{identity.LeafName(c.Name, kind), "client.certManager.serverIssuerRef"}
 		all = append(all, desiredCertificate{name, tls.Client.CertManager.ServerIssuerRef, settings, false})
 		if issuer := tls.Client.CertManager.OperatorClientIssuerRef; issuer != nil {
-			name := secretReference{resource.IssuedClientName(c.Name), "client.certManager.operatorClientIssuerRef"}
+			name := secretReference{identity.IssuedClientName(c.Name), "client.certManager.operatorClientIssuerRef"}
 			all = append(all, desiredCertificate{name, *issuer, settings, true})
 		}
 	}
@@ -89,11 +90,11 @@ func (s *clusterState) readCertificates(ctx context.Context, apiReader client.Re
 }
 
 // certificateNames returns the names of all Secrets that cert-manager may write for a plane. certificateName maps each to its Certificate.
-func certificateNames(c *v1alpha2.EtcdCluster, kind resource.Plane) []string {
-	if kind == resource.PeerPlane {
-		return []string{resource.LeafName(c.Name, kind)}
+func certificateNames(c *v1alpha2.EtcdCluster, kind identity.Plane) []string {
+	if kind == identity.PeerPlane {
+		return []string{identity.LeafName(c.Name, kind)}
 	}
-	return []string{resource.LeafName(c.Name, kind), resource.IssuedClientName(c.Name)}
+	return []string{identity.LeafName(c.Name, kind), identity.IssuedClientName(c.Name)}
 }
 
 // certManagerSource builds the source from what cert-manager has issued. If the issuers of members and of the operator have different CAs,
@@ -223,7 +224,7 @@ func (p *plane) setCertificateSpec(c *cmv1.Certificate, o desiredCertificate) {
 		Group: cmp.Or(o.issuer.Group, cmv1.SchemeGroupVersion.Group), Kind: cmp.Or(o.issuer.Kind, cmv1.IssuerKind), Name: o.issuer.Name,
 	}
 	resetSettings(c)
-	resource.RecordAdded(c, v1alpha2.AnnotationAddedSettings, applySettings(o.settings, s))
+	identity.RecordAdded(c, v1alpha2.AnnotationAddedSettings, applySettings(o.settings, s))
 	if !isInheritedObject(c) {
 		p.setNamesAndUsages(s, o)
 	}
@@ -233,10 +234,10 @@ func (p *plane) setCertificateSpec(c *cmv1.Certificate, o desiredCertificate) {
 	if s.SecretTemplate.Labels == nil {
 		s.SecretTemplate.Labels = map[string]string{}
 	}
-	for _, key := range resource.AddedKeys(c, v1alpha2.AnnotationAddedLabels) {
+	for _, key := range identity.AddedKeys(c, v1alpha2.AnnotationAddedLabels) {
 		delete(s.SecretTemplate.Labels, key)
 	}
-	resource.AddMetadata(p.cluster, c)
+	identity.AddMetadata(p.cluster, c)
 	maps.Copy(s.SecretTemplate.Labels, resource.CertificateSecret(p.cluster, o.name, "").Labels)
 }
 
@@ -302,8 +303,8 @@ func (p *plane) addSecretOwners() *step {
 			continue
 		}
 		owned := secret.DeepCopy()
-		resource.AddOwner(owned, v1alpha2.GroupVersion.WithKind("EtcdCluster"), p.cluster)
-		resource.AddOwner(owned, cmv1.SchemeGroupVersion.WithKind(cmv1.CertificateKind), c)
+		identity.AddOwner(owned, v1alpha2.GroupVersion.WithKind("EtcdCluster"), p.cluster)
+		identity.AddOwner(owned, cmv1.SchemeGroupVersion.WithKind(cmv1.CertificateKind), c)
 		if equality.Semantic.DeepEqual(owned, secret) {
 			continue
 		}
@@ -338,7 +339,7 @@ func (p *plane) deleteUndesiredCertificates() *step {
 // isCertificateWanted reports whether the spec requires the Certificate for this Secret. The operator's client Certificate also stays while
 // members still require client certificates.
 func (p *plane) isCertificateWanted(name string) bool {
-	isStillUsed := name == resource.IssuedClientName(p.cluster.Name) && p.operatorSecret() == "" && p.membersRequireCertificates()
+	isStillUsed := name == identity.IssuedClientName(p.cluster.Name) && p.operatorSecret() == "" && p.membersRequireCertificates()
 	return isStillUsed ||
 		slices.ContainsFunc(desiredCertificates(p.cluster, p.kind), func(o desiredCertificate) bool { return o.name == name })
 }

@@ -15,9 +15,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestCertManagerIssuesCertificatesForMembersAndOperator(t *testing.T) {
@@ -36,11 +37,11 @@ func TestCertManagerIssuesCertificatesForMembersAndOperator(t *testing.T) {
 		c := m.certificate(name)
 		ref := cmmeta.IssuerReference{Name: want.issuer, Kind: want.kind, Group: "cert-manager.io"}
 		if c == nil || c.Spec.IssuerRef != ref || c.Spec.CommonName != want.common || c.Spec.SecretName != name ||
-			len(c.Spec.Usages) != want.usages || !resource.ControlledBy(c, "u1") || c.Labels[v1alpha2.LabelCluster] != "demo" {
+			len(c.Spec.Usages) != want.usages || !identity.ControlledBy(c, "u1") || c.Labels[v1alpha2.LabelCluster] != "demo" {
 			t.Errorf("Certificate %s is %+v", name, c)
 		}
 	}
-	if resource.HasReachedTLSStage(m.cluster()) {
+	if intent.HasReachedTLSStage(m.cluster()) {
 		t.Error("members may start without certificates")
 	}
 	m.issueInitial()
@@ -48,15 +49,15 @@ func TestCertManagerIssuesCertificatesForMembersAndOperator(t *testing.T) {
 	m.runAll()
 	m.expectCondition(v1alpha2.ReasonCertificatesValid)
 	for _, name := range m.memberNames() {
-		for kind, issuer := range map[resource.Plane]string{resource.ClientPlane: "one", resource.PeerPlane: "three"} {
+		for kind, issuer := range map[identity.Plane]string{identity.ClientPlane: "one", identity.PeerPlane: "three"} {
 			need := pki.Need{
 				Names:  []string{name + ".demo.ns.svc", name + ".demo.ns.svc.cluster.local", "demo.ns.svc", "localhost", "127.0.0.1", "::1"},
 				Usages: pki.PeerUsages(), Bundle: pki.NewBundle(m.issuers[issuer].Certificate()), Now: noon,
 			}
-			if kind == resource.ClientPlane {
+			if kind == identity.ClientPlane {
 				need.Names = append(need.Names, "demo-client", "demo-client.ns.svc", "demo-client.ns.svc.cluster.local")
 			}
-			secret := m.secret(resource.LeafName(name, kind))
+			secret := m.secret(identity.LeafName(name, kind))
 			if _, err := pki.Check(secret.Name, secret.Data, need); err != nil {
 				t.Error(err)
 			}
@@ -68,7 +69,7 @@ func TestCertManagerIssuesCertificatesForMembersAndOperator(t *testing.T) {
 		t.Errorf("the operator's certificate is %s: %v", checked, err)
 	}
 	for _, name := range issuedSecrets {
-		if secret := m.secret(name); !resource.HasOwner(secret, "u1") || !resource.HasOwner(secret, m.certificate(name).UID) {
+		if secret := m.secret(name); !identity.HasOwner(secret, "u1") || !identity.HasOwner(secret, m.certificate(name).UID) {
 			t.Errorf("Secret %s, with its key, stays after the cluster is deleted: %v", name, secret.OwnerReferences)
 		}
 	}
@@ -88,14 +89,14 @@ func TestWithoutClientIssuerClientsNeedNoCertificate(t *testing.T) {
 func TestRenewedCertificatesAreCopiedWithoutRestart(t *testing.T) {
 	t.Parallel()
 	m := newCertManagerCluster(t, certManagerTLS("one", "one", "one"))
-	before := slices.Concat(m.serials(resource.ClientPlane), m.serials(resource.PeerPlane))
+	before := slices.Concat(m.serials(identity.ClientPlane), m.serials(identity.PeerPlane))
 	m.clock.Step(60 * day)
 	for _, name := range issuedSecrets {
 		m.deleteSecret(name) // users renew a certificate this way: cert-manager writes a new Secret
 	}
 	m.runAll()
 	m.expectCondition(v1alpha2.ReasonCertificatesValid)
-	for _, serial := range slices.Concat(m.serials(resource.ClientPlane), m.serials(resource.PeerPlane)) {
+	for _, serial := range slices.Concat(m.serials(identity.ClientPlane), m.serials(identity.PeerPlane)) {
 		if slices.Contains(before, serial) {
 			t.Errorf("%s is still presented", serial)
 		}
@@ -138,7 +139,7 @@ func TestIssuerCAReplacementKeepsAllConnections(t *testing.T) {
 			m.runAll()
 			m.expectCondition(v1alpha2.ReasonCertificatesValid)
 			for member, p := range m.running {
-				for kind, secret := range map[resource.Plane]string{resource.ClientPlane: "demo-server-tls", resource.PeerPlane: "demo-peer-tls"} {
+				for kind, secret := range map[identity.Plane]string{identity.ClientPlane: "demo-server-tls", identity.PeerPlane: "demo-peer-tls"} {
 					if !p.shows[kind].Leaf().Equal(m.certificateIn(secret).material.Leaf()) {
 						t.Errorf("%s shows %s on the %s plane", member, p.shows[kind], kind)
 					}
@@ -190,7 +191,7 @@ func TestCertManagerMessageIsReported(t *testing.T) {
 	m := newCertManager(t, certManagerTLS("missing", "one", "one"))
 	m.issueInitial()
 	m.expectCondition(v1alpha2.ReasonCertificatePending, "Certificate demo-server-tls: Referenced issuer not found")
-	if resource.HasReachedTLSStage(m.cluster()) {
+	if intent.HasReachedTLSStage(m.cluster()) {
 		t.Error("members may start without certificates")
 	}
 	m.replaceCA("missing")
@@ -295,12 +296,12 @@ func TestRejectedServerCertificateIsReportedAndDoesNotBlockThePeerCA(t *testing.
 		_, _ = m.pass()
 	}
 	m.expectCondition(v1alpha2.ReasonCertificatePending, "create Certificate demo-server-tls: the webhook is unavailable")
-	if resource.BundleOf(m.cluster(), resource.PeerPlane) == "" {
+	if intent.BundleOf(m.cluster(), identity.PeerPlane) == "" {
 		t.Error("the peers got no CA bundle, although they do not use cert-manager")
 	}
 	m.refusals = nil
 	m.issueInitial()
-	if !resource.HasReachedTLSStage(m.cluster()) {
+	if !intent.HasReachedTLSStage(m.cluster()) {
 		t.Error("members still cannot start")
 	}
 }

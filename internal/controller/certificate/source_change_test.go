@@ -8,17 +8,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // isAccepted reports whether every member accepts a client certificate.
 func (w *world) isAccepted(m pki.Material) bool {
 	w.t.Helper()
 	for _, p := range w.running {
-		if len(pki.TrustedBy(m.Chain, p.trusts[resource.ClientPlane], pki.ClientUsages(), w.clock.Now())) == 0 {
+		if len(pki.TrustedBy(m.Chain, p.trusts[identity.ClientPlane], pki.ClientUsages(), w.clock.Now())) == 0 {
 			return false
 		}
 	}

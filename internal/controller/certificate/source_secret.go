@@ -10,9 +10,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // This file reads the user's own Secrets: one certificate that all members share for each plane (client or peer connections),
@@ -34,12 +34,12 @@ func referenceTo(ref *corev1.LocalObjectReference, field string) []secretReferen
 }
 
 // referencesOn returns the Secrets that the spec names for a plane: for its members, and for the operator.
-func referencesOn(c *v1alpha2.EtcdCluster, kind resource.Plane) (members, operator []secretReference) {
+func referencesOn(c *v1alpha2.EtcdCluster, kind identity.Plane) (members, operator []secretReference) {
 	switch tls := c.Spec.TLS; {
 	case tls == nil:
-	case kind == resource.PeerPlane && tls.Peer != nil:
+	case kind == identity.PeerPlane && tls.Peer != nil:
 		return referenceTo(tls.Peer.SecretRef, "peer.secretRef"), nil
-	case kind == resource.ClientPlane && tls.Client != nil:
+	case kind == identity.ClientPlane && tls.Client != nil:
 		return referenceTo(tls.Client.ServerSecretRef, "client.serverSecretRef"),
 			referenceTo(tls.Client.OperatorClientSecretRef, "client.operatorClientSecretRef")
 	}
@@ -172,7 +172,7 @@ func (p *plane) checkRootName(n secretReference, m pki.Material) *problem {
 // that name, it only warns: blocking their renewal would let them expire.
 func (p *plane) checkGatewayName(n secretReference, m pki.Material, need pki.Need) *problem {
 	name := m.Leaf().Subject.CommonName
-	if p.kind != resource.ClientPlane || !p.mutual || !slices.Contains(need.Usages, x509.ExtKeyUsageServerAuth) || !p.isUser(name) {
+	if p.kind != identity.ClientPlane || !p.mutual || !slices.Contains(need.Usages, x509.ExtKeyUsageServerAuth) || !p.isUser(name) {
 		return nil
 	}
 	message := fmt.Sprintf("%s: the common name %q is an etcd user, so HTTP API clients get its permissions without a password: "+

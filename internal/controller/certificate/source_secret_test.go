@@ -15,6 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
@@ -97,9 +99,9 @@ func TestCAReplacementInSecretsKeepsAllConnections(t *testing.T) {
 	next.putSecrets()
 	w.runAll()
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
-	trust := map[resource.Plane]pki.Bundle{
-		resource.ClientPlane: pki.NewBundle(next.Certificate(), first.Certificate()), // other clients may have certificates of the first CA
-		resource.PeerPlane:   pki.NewBundle(next.Certificate()),
+	trust := map[identity.Plane]pki.Bundle{
+		identity.ClientPlane: pki.NewBundle(next.Certificate(), first.Certificate()), // other clients may have certificates of the first CA
+		identity.PeerPlane:   pki.NewBundle(next.Certificate()),
 	}
 	for name, p := range w.running {
 		for _, kind := range bothPlanes {
@@ -119,11 +121,11 @@ func TestCAReplacementInSecretsKeepsAllConnections(t *testing.T) {
 func TestNewCertificateOfTheSameCACausesNoRestart(t *testing.T) {
 	t.Parallel()
 	w, p := newSecretCluster(t)
-	before := slices.Concat(w.serials(resource.ClientPlane), w.serials(resource.PeerPlane))
+	before := slices.Concat(w.serials(identity.ClientPlane), w.serials(identity.PeerPlane))
 	p.putSecrets()
 	w.runAll()
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
-	for _, serial := range slices.Concat(w.serials(resource.ClientPlane), w.serials(resource.PeerPlane)) {
+	for _, serial := range slices.Concat(w.serials(identity.ClientPlane), w.serials(identity.PeerPlane)) {
 		if slices.Contains(before, serial) {
 			t.Errorf("%s is still presented", serial)
 		}
@@ -224,19 +226,19 @@ func TestMembersDoNotStartWithoutValidSecrets(t *testing.T) {
 	w := newWorld(t, secretTLS())
 	w.settle()
 	w.expectCondition(v1alpha2.ReasonSecretMissing, "Secret theirs (spec.tls.client.serverSecretRef) does not exist")
-	if resource.HasReachedTLSStage(w.cluster()) {
+	if intent.HasReachedTLSStage(w.cluster()) {
 		t.Error("members may start without certificates")
 	}
 	newUserCA(t, w, 1).putSecrets()
 	w.deleteSecret("theirs-operator")
 	w.settle()
 	w.expectCondition(v1alpha2.ReasonSecretMissing, "Secret theirs-operator")
-	if resource.HasReachedTLSStage(w.cluster()) {
+	if intent.HasReachedTLSStage(w.cluster()) {
 		t.Error("members may start although the operator could not connect to them")
 	}
 	newUserCA(t, w, 1).putSecrets()
 	w.settle()
-	if !resource.HasReachedTLSStage(w.cluster()) {
+	if !intent.HasReachedTLSStage(w.cluster()) {
 		t.Error("members still cannot start")
 	}
 }
@@ -246,11 +248,11 @@ func TestMemberJoiningDuringCAReplacementGetsATrustedCertificate(t *testing.T) {
 	w, _ := newSecretCluster(t)
 	newUserCA(t, w, 2).putSecrets()
 	w.settle() // both CAs are published, but no member has been restarted
-	old := w.serials(resource.PeerPlane)[0]
+	old := w.serials(identity.PeerPlane)[0]
 	w.addMember()
 	w.settle()
 	name := w.memberNames()[3]
-	if got := certificateID(w.certificateIn(resource.LeafName(name, resource.PeerPlane)).material.Leaf()); got != old {
+	if got := certificateID(w.certificateIn(identity.LeafName(name, identity.PeerPlane)).material.Leaf()); got != old {
 		t.Errorf("the new member got %s, but the others show %s", got, old)
 	}
 	w.startPod(name)
@@ -309,7 +311,7 @@ func TestJoiningMemberGetsTheSharedCertificateWhileTheSecretIsMissing(t *testing
 	w.startPod(w.memberNames()[3])
 	w.runAll()
 	w.expectCondition(v1alpha2.ReasonSecretMissing)
-	if presented := slices.Compact(w.serials(resource.PeerPlane)); len(presented) != 1 {
+	if presented := slices.Compact(w.serials(identity.PeerPlane)); len(presented) != 1 {
 		t.Errorf("the members show different certificates: %v", presented)
 	}
 }
@@ -335,7 +337,7 @@ func TestCertificatesWithTheSameSerialNumberAreDistinguished(t *testing.T) {
 		want, err := pki.ParsePair("theirs-peer", w.secret("theirs-peer").Data)
 		kubetest.Must(t, err)
 		for name, running := range w.running {
-			if !running.shows[resource.PeerPlane].Leaf().Equal(want.Leaf()) {
+			if !running.shows[identity.PeerPlane].Leaf().Equal(want.Leaf()) {
 				t.Errorf("%s does not show the new certificate", name)
 			}
 		}
@@ -355,7 +357,7 @@ func TestConfigMapWithOldCAsStaysWhileAPodMountsIt(t *testing.T) {
 	}
 	w.settle()
 	trust := &corev1.ConfigMap{}
-	key := types.NamespacedName{Namespace: demo.Namespace, Name: resource.TrustName(demo.Name, resource.PeerPlane, before)}
+	key := types.NamespacedName{Namespace: demo.Namespace, Name: identity.TrustName(demo.Name, identity.PeerPlane, before)}
 	kubetest.Must(t, w.store.Get(t.Context(), key, trust))
 }
 

@@ -15,12 +15,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // bothPlanes are the two kinds of connections, each with its own certificates and CAs, in the order in which messages mention them.
-var bothPlanes = []resource.Plane{resource.ClientPlane, resource.PeerPlane}
+var bothPlanes = []identity.Plane{identity.ClientPlane, identity.PeerPlane}
 
 // clusterState is what one reconcile has read about a cluster.
 type clusterState struct {
@@ -30,7 +34,7 @@ type clusterState struct {
 	pods    []corev1.Pod
 
 	secrets      map[string]*corev1.Secret                       // Secrets with the cluster's labels, by name
-	bundles      map[resource.Plane]map[string]*corev1.ConfigMap // ConfigMaps with CA bundles, by the hash in their name
+	bundles      map[identity.Plane]map[string]*corev1.ConfigMap // ConfigMaps with CA bundles, by the hash in their name
 	specSecrets  map[string]*corev1.Secret                       // Secrets that the spec names or cert-manager writes; without missing ones
 	certManager  certManagerState                                // the cluster's Certificates
 	applications []*application                                  // ordered by the names of their Secrets
@@ -47,7 +51,7 @@ type member struct {
 	object                *v1alpha2.EtcdMember                 // nil if it is not created yet
 	pod                   *corev1.Pod                          // nil if there is none
 	returnsWithTLS        bool                                 // it has lost its EtcdMember, and will listen for peers with TLS again
-	presentedCertificates map[resource.Plane]*x509.Certificate // from handshakes in this reconcile; absent if the member did not respond
+	presentedCertificates map[identity.Plane]*x509.Certificate // from handshakes in this reconcile; absent if the member did not respond
 }
 
 // readState reads the objects of a cluster through from, which is the cache or the API server. names lists the metadata of all Secrets.
@@ -67,7 +71,7 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 
 // isIdle reports whether there is nothing to do: the cluster is being deleted, or neither has nor should have TLS.
 func (s *clusterState) isIdle() bool {
-	hasNoTLS := s.cluster.Spec.TLS == nil && s.cluster.Status.TLS == nil && resource.PeerTLSOf(s.cluster) == nil
+	hasNoTLS := s.cluster.Spec.TLS == nil && s.cluster.Status.TLS == nil && intent.PeerTLSOf(s.cluster) == nil
 	return hasNoTLS || !s.cluster.DeletionTimestamp.IsZero()
 }
 
@@ -98,7 +102,7 @@ func (s *clusterState) readMembers(ctx context.Context, from client.Reader) erro
 			}
 		}
 	}
-	if name := resource.SuccessorName(s.cluster); name != "" && s.findMember(name) == nil { // likewise the first new member of a recovery
+	if name := intent.SuccessorName(s.cluster); name != "" && s.findMember(name) == nil { // likewise the first new member of a recovery
 		s.members = append(s.members, &member{name: name})
 	}
 	if err := s.addAdoptable(ctx, from); err != nil {
@@ -126,9 +130,9 @@ func (s *clusterState) addAdoptable(ctx context.Context, from client.Reader) err
 	for i := range pvcs.Items {
 		pvc := &pvcs.Items[i]
 		name := pvc.Labels[v1alpha2.LabelMember]
-		isKept := !resource.IsSetAside(pvc) && pvc.DeletionTimestamp == nil
-		if resource.IsPVCOf(name, pvc) && isKept && s.findMember(name) == nil {
-			s.members = append(s.members, &member{name: name, returnsWithTLS: resource.HadPeerTLS(pvc)})
+		isKept := !storage.IsSetAside(pvc) && pvc.DeletionTimestamp == nil
+		if storage.IsPVCOf(name, pvc) && isKept && s.findMember(name) == nil {
+			s.members = append(s.members, &member{name: name, returnsWithTLS: storage.HadPeerTLS(pvc)})
 		}
 	}
 	return nil
@@ -136,7 +140,7 @@ func (s *clusterState) addAdoptable(ctx context.Context, from client.Reader) err
 
 // readSuccessor adds the Pod of the first new member of a recovery. It lacks the labels of a member, but its Secrets must stay.
 func (s *clusterState) readSuccessor(ctx context.Context, from client.Reader) error {
-	m := s.findMember(resource.SuccessorName(s.cluster))
+	m := s.findMember(intent.SuccessorName(s.cluster))
 	if m == nil || m.pod != nil {
 		return nil
 	}
@@ -156,10 +160,10 @@ func (s *clusterState) readSuccessor(ctx context.Context, from client.Reader) er
 // isSuccessorIrreplaceable reports whether the successor may have the last copy of the data.
 func isSuccessorIrreplaceable(c *v1alpha2.EtcdCluster) bool {
 	isOwnVolume := func(source *v1alpha2.RecoveryData) bool {
-		return source != nil && source.Name == resource.PVCName(resource.SuccessorName(c))
+		return source != nil && source.Name == identity.PVCName(intent.SuccessorName(c))
 	}
-	if r := resource.ActiveRecovery(c); r != nil {
-		return resource.IsIrreversible(r) || isOwnVolume(r.Data)
+	if r := intent.ActiveRecovery(c); r != nil {
+		return intent.IsIrreversible(r) || isOwnVolume(r.Data)
 	}
 	return c.Status.QuorumLoss != nil && isOwnVolume(c.Status.QuorumLoss.Data)
 }
@@ -183,12 +187,12 @@ func (s *clusterState) readOwnObjects(ctx context.Context, from client.Reader) e
 	for i := range secrets.Items {
 		s.secrets[secrets.Items[i].Name] = &secrets.Items[i]
 	}
-	s.bundles = map[resource.Plane]map[string]*corev1.ConfigMap{resource.ClientPlane: {}, resource.PeerPlane: {}}
+	s.bundles = map[identity.Plane]map[string]*corev1.ConfigMap{identity.ClientPlane: {}, identity.PeerPlane: {}}
 	for i := range maps.Items {
 		if kind, hash, _, ok := resource.TrustOf(s.cluster.Name, &maps.Items[i]); ok {
 			s.bundles[kind][hash] = &maps.Items[i]
 		}
-		if maps.Items[i].Name == resource.ConnectionName(s.cluster.Name) {
+		if maps.Items[i].Name == identity.ConnectionName(s.cluster.Name) {
 			s.connection = &maps.Items[i]
 		}
 	}
@@ -203,7 +207,7 @@ func (s *clusterState) readBalancer(ctx context.Context, from client.Reader) err
 	var services corev1.ServiceList
 	err := s.list(ctx, from, &services)
 	for i := range services.Items {
-		if services.Items[i].Name == resource.ClientServiceName(s.cluster.Name) {
+		if services.Items[i].Name == identity.ClientServiceName(s.cluster.Name) {
 			s.balancerAddresses = resource.BalancerAddresses(&services.Items[i])
 		}
 	}
@@ -227,7 +231,7 @@ func (s *clusterState) readSpecSecrets(ctx context.Context, apiReader client.Rea
 }
 
 // readBundle returns the CA bundle with this hash. It returns false if there is none, or if its content does not match the hash.
-func (s *clusterState) readBundle(kind resource.Plane, hash string) (pki.Bundle, bool) {
+func (s *clusterState) readBundle(kind identity.Plane, hash string) (pki.Bundle, bool) {
 	m := s.bundles[kind][hash]
 	if m == nil {
 		return pki.Bundle{}, false
@@ -238,11 +242,11 @@ func (s *clusterState) readBundle(kind resource.Plane, hash string) (pki.Bundle,
 }
 
 // recordedStatus returns the published status of a plane. It is empty, but never nil, if there is none.
-func (s *clusterState) recordedStatus(kind resource.Plane) *v1alpha2.PlaneTLSStatus {
+func (s *clusterState) recordedStatus(kind identity.Plane) *v1alpha2.PlaneTLSStatus {
 	var status *v1alpha2.PlaneTLSStatus
 	switch tls := s.cluster.Status.TLS; {
 	case tls == nil:
-	case kind == resource.ClientPlane:
+	case kind == identity.ClientPlane:
 		status = tls.Client
 	default:
 		status = tls.Peer
@@ -254,16 +258,16 @@ func (s *clusterState) recordedStatus(kind resource.Plane) *v1alpha2.PlaneTLSSta
 }
 
 // isPlaneInUse reports whether a member uses TLS on the plane, or will with its next start. The spec may already say otherwise.
-func (s *clusterState) isPlaneInUse(kind resource.Plane) bool {
-	certifiesPeers := kind == resource.PeerPlane && resource.StageOf(s.cluster, kind) != v1alpha2.TLSSelfSigned
+func (s *clusterState) isPlaneInUse(kind identity.Plane) bool {
+	certifiesPeers := kind == identity.PeerPlane && intent.StageOf(s.cluster, kind) != v1alpha2.TLSSelfSigned
 	for _, m := range s.members {
-		_, secured := resource.MemberTrust(m.object, kind)
+		_, secured := intent.MemberTrust(m.object, kind)
 		if secured || (m.returnsWithTLS && certifiesPeers) {
 			return true
 		}
 	}
 	return slices.ContainsFunc(s.pods, func(p corev1.Pod) bool {
-		_, secured := resource.PodTrust(&p, s.cluster.Name, kind)
+		_, secured := memberpod.PodTrust(&p, s.cluster.Name, kind)
 		return secured
 	})
 }

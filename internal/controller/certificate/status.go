@@ -13,10 +13,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -52,7 +53,7 @@ func (s *clusterState) tlsStatus(planes []*plane, publish bool) *v1alpha2.TLSSta
 	}
 	for _, p := range s.allPlanes(planes) {
 		into := &status.Client
-		if p.kind == resource.PeerPlane {
+		if p.kind == identity.PeerPlane {
 			into = &status.Peer
 		}
 		switch {
@@ -180,7 +181,7 @@ func (s *clusterState) readyCondition(planes []*plane, problems []problem) metav
 			return c
 		}
 	}
-	if resource.StageOf(s.cluster, resource.PeerPlane) == v1alpha2.TLSSelfSigned {
+	if intent.StageOf(s.cluster, identity.PeerPlane) == v1alpha2.TLSSelfSigned {
 		messages = append(messages, "peer: members encrypt their connections, but do not verify each other; to change that, set spec.tls.peer")
 	}
 	c.Status = metav1.ConditionTrue
@@ -198,8 +199,8 @@ func (r *Reconciler) recordEvents(before, after *v1alpha2.EtcdCluster) {
 	if was == nil {
 		was = &v1alpha2.TLSStatus{}
 	}
-	r.recordPhaseEvent(after, resource.ClientPlane, was.Client, is.Client)
-	r.recordPhaseEvent(after, resource.PeerPlane, was.Peer, is.Peer)
+	r.recordPhaseEvent(after, identity.ClientPlane, was.Client, is.Client)
+	r.recordPhaseEvent(after, identity.PeerPlane, was.Peer, is.Peer)
 	r.warnPlainClients(after, was.Client, is.Client)
 	old := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionTLSReady)
 	now := meta.FindStatusCondition(after.Status.Conditions, v1alpha2.ConditionTLSReady)
@@ -221,7 +222,7 @@ var phaseReasons = map[trust.Phase]string{
 	trust.PhaseExpired:  reasons.TLSExpired,
 }
 
-func (r *Reconciler) recordPhaseEvent(c *v1alpha2.EtcdCluster, kind resource.Plane, was, is *v1alpha2.PlaneTLSStatus) {
+func (r *Reconciler) recordPhaseEvent(c *v1alpha2.EtcdCluster, kind identity.Plane, was, is *v1alpha2.PlaneTLSStatus) {
 	isUnchanged := was != nil && is != nil && was.Phase == is.Phase
 	if is == nil || is.Phase == "" || isUnchanged {
 		return

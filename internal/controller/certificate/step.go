@@ -16,6 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -61,7 +64,7 @@ func (c *nameConflict) problem() problem {
 //   - Members get certificates signed by a CA only after that.
 //   - Certificates of members do not wait for Secrets of applications, which users can protect against changes.
 func nextStep(s *clusterState, planes []*plane) *step {
-	if resource.IsDisabled(s.cluster) {
+	if intent.IsDisabled(s.cluster) {
 		return nil
 	}
 	for _, due := range []func(*plane) *step{
@@ -170,7 +173,7 @@ func (p *plane) updateSecretTrust(stored certificateSecret, bundle pki.Bundle) *
 // in it. The CAs are written here because they must be there before the grace period of clients starts.
 func (p *plane) updateConnectionTrust() *step {
 	text := string(p.clientBundle().PEM())
-	if p.kind != resource.ClientPlane || p.connection == nil || p.connection.Data[pki.BundleEntry] == text {
+	if p.kind != identity.ClientPlane || p.connection == nil || p.connection.Data[pki.BundleEntry] == text {
 		return nil
 	}
 	m := p.connection.DeepCopy()
@@ -199,7 +202,7 @@ func (p *plane) publishBundle() *step {
 func (p *plane) isBundlePublished() bool {
 	bundle := p.memberBundle()
 	return p.recordedStatus(p.kind).Bundle == bundle.Hash() && slices.Equal(p.publishedFingerprints(), bundle.Fingerprints()) &&
-		slices.Equal(resource.ClientsOnlyCAs(p.cluster, p.kind), bundle.Only(p.decision.ClientsOnly).Fingerprints())
+		slices.Equal(intent.ClientsOnlyCAs(p.cluster, p.kind), bundle.Only(p.decision.ClientsOnly).Fingerprints())
 }
 
 // deliverCertificate writes the next decided certificate for a member or the operator into its Secret, once status.tls has the decided CAs.
@@ -306,12 +309,12 @@ func (p *plane) deleteUnneededOnPlane() *step {
 // isUnneeded reports whether a Secret belongs to this plane and nothing needs it any more.
 func (p *plane) isUnneeded(name string) bool {
 	switch holder := p.secrets[name].Labels[v1alpha2.LabelMember]; {
-	case holder != "" && name == resource.LeafName(holder, p.kind):
+	case holder != "" && name == identity.LeafName(holder, p.kind):
 		_, needed := p.certificates[holder]
 		return !needed && !p.isMounted(holder)
-	case name == resource.OperatorClientName(p.cluster.Name) && p.kind == resource.ClientPlane:
+	case name == identity.OperatorClientName(p.cluster.Name) && p.kind == identity.ClientPlane:
 		return p.operatorSecret() == "" && !p.membersRequireCertificates()
-	case name == resource.CASecretName(p.cluster.Name, p.kind):
+	case name == identity.CASecretName(p.cluster.Name, p.kind):
 		isSourceReplaced := !p.source.issues && p.isSettled() && len(p.source.problems) == 0
 		return !p.enabled || isSourceReplaced
 	}
@@ -321,7 +324,7 @@ func (p *plane) isUnneeded(name string) bool {
 // isMounted reports whether the Pod of a member still uses TLS on this plane. Its EtcdMember may already be gone.
 func (p *plane) isMounted(member string) bool {
 	return slices.ContainsFunc(p.pods, func(pod corev1.Pod) bool {
-		_, secured := resource.PodTrust(&pod, p.cluster.Name, p.kind)
+		_, secured := memberpod.PodTrust(&pod, p.cluster.Name, p.kind)
 		return secured && pod.Name == member
 	})
 }
@@ -329,8 +332,8 @@ func (p *plane) isMounted(member string) bool {
 // membersRequireCertificates reports whether a member requires certificates of its clients, or will with its next start.
 func (p *plane) membersRequireCertificates() bool {
 	return slices.ContainsFunc(p.members, func(m *member) bool {
-		next, _ := resource.MemberTrust(m.object, p.kind)
-		has, _ := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
+		next, _ := intent.MemberTrust(m.object, p.kind)
+		has, _ := memberpod.PodTrust(m.pod, p.cluster.Name, p.kind)
 		return next != "" || has != ""
 	})
 }
@@ -341,12 +344,12 @@ func (p *plane) isBundleNeeded(hash string) bool {
 		return true
 	}
 	for _, m := range p.members {
-		if next, _ := resource.MemberTrust(m.object, p.kind); next == hash {
+		if next, _ := intent.MemberTrust(m.object, p.kind); next == hash {
 			return true
 		}
 	}
 	return slices.ContainsFunc(p.pods, func(pod corev1.Pod) bool {
-		has, _ := resource.PodTrust(&pod, p.cluster.Name, p.kind)
+		has, _ := memberpod.PodTrust(&pod, p.cluster.Name, p.kind)
 		return has == hash
 	})
 }
@@ -371,8 +374,8 @@ func (r *Reconciler) create(ctx context.Context, o client.Object) error {
 			return fmt.Errorf("get %s %s: %w", kindOf(o), o.GetName(), err)
 		}
 		labels, cluster := existing.GetLabels(), o.GetLabels()[v1alpha2.LabelCluster]
-		if resource.IsPreviousOrphan(existing, cluster, types.UID(o.GetLabels()[v1alpha2.LabelClusterUID])) {
-			resource.PrepareOverwrite(o, existing)
+		if identity.IsPreviousOrphan(existing, cluster, types.UID(o.GetLabels()[v1alpha2.LabelClusterUID])) {
+			identity.PrepareOverwrite(o, existing)
 			return r.update(ctx, o)
 		}
 		if labels[v1alpha2.LabelCluster] == cluster && labels[v1alpha2.LabelClusterUID] == o.GetLabels()[v1alpha2.LabelClusterUID] {

@@ -7,6 +7,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -18,20 +21,20 @@ func (p *plane) nextStage() trust.Stage { return trust.NextStage(p.transportStat
 
 func (p *plane) transportState() trust.Transport {
 	t := trust.Transport{
-		Peers: p.kind == resource.PeerPlane, Wanted: p.enabled, Mutual: p.mutual, UsesPasswords: usesPasswords(p.cluster),
+		Peers: p.kind == identity.PeerPlane, Wanted: p.enabled, Mutual: p.mutual, UsesPasswords: usesPasswords(p.cluster),
 		TrustPublished: p.decided && p.isBundlePublished(), OperatorAccepted: p.isOperatorAccepted(),
-		Now: trust.Stage(resource.StageOf(p.cluster, p.kind)), LacksPassword: p.lacksPassword(),
-		Restoring: resource.IsFirstBootstrap(p.cluster) && resource.IsRestored(p.cluster),
+		Now: trust.Stage(intent.StageOf(p.cluster, p.kind)), LacksPassword: p.lacksPassword(),
+		Restoring: intent.IsFirstBootstrap(p.cluster) && intent.IsRestored(p.cluster),
 	}
 	if p.isPreparingAdoption() && t.Now != trust.StageSelfSigned {
 		t.Now = trust.StagePlain // the stored status may have a stage although the members have no certificates
 	}
 	for _, m := range p.members {
-		if resource.IsUnstarted(p.cluster, m.object) { // it has no connections, so it goes straight to the final stage
+		if intent.IsUnstarted(p.cluster, m.object) { // it has no connections, so it goes straight to the final stage
 			t.Members = append(t.Members, trust.TransportMember{HasCertificate: p.certificates[m.name].usable, Prepared: true})
 			continue
 		}
-		isForming := p.cluster.Status.ClusterID == "" || resource.IsJoining(p.cluster)
+		isForming := p.cluster.Status.ClusterID == "" || intent.IsJoining(p.cluster)
 		if isForming && m.object != nil {
 			t.Forming = true
 		}
@@ -50,7 +53,7 @@ func usesPasswords(c *v1alpha2.EtcdCluster) bool {
 
 // lacksPassword reports whether authentication is on, and the operator has no root password that etcd has acknowledged.
 func (p *plane) lacksPassword() bool {
-	return p.cluster.Status.AuthEnabled && resource.ParseRoot(p.secrets[resource.OperatorRootName(p.cluster.Name)]).Password == ""
+	return p.cluster.Status.AuthEnabled && resource.ParseRoot(p.secrets[identity.OperatorRootName(p.cluster.Name)]).Password == ""
 }
 
 // isOperatorAccepted reports whether the operator has a certificate that newly started members accept.
@@ -66,11 +69,11 @@ func (p *plane) isOperatorAccepted() bool {
 // isPrepared reports whether a member runs with a certificate and will also have one after its next start. A member that is not created yet
 // counts as prepared, unless it is the successor of a recovery and its Pod has no certificate.
 func (p *plane) isPrepared(m *member) bool {
-	_, next := resource.MemberTrust(m.object, p.kind)
-	_, runs := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
+	_, next := intent.MemberTrust(m.object, p.kind)
+	_, runs := memberpod.PodTrust(m.pod, p.cluster.Name, p.kind)
 	isPodPrepared := runs || m.pod == nil
 	if m.object == nil {
-		return isPodPrepared || m.name != resource.SuccessorName(p.cluster)
+		return isPodPrepared || m.name != intent.SuccessorName(p.cluster)
 	}
 	return next && isPodPrepared
 }
@@ -79,12 +82,12 @@ func (m *member) inMemory() bool {
 	return m.object != nil && m.object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 }
 
-func (m *member) isSpare() bool { return m.object != nil && resource.IsSpare(m.object) }
+func (m *member) isSpare() bool { return m.object != nil && intent.IsSpare(m.object) }
 
 // listensWithTLS reports whether other members need TLS to connect to m, now or after its next start.
 func (m *member) listensWithTLS() bool {
-	hasSecureURL := m.object != nil && resource.IsSecure(m.object.Spec.PeerURL)
-	return hasSecureURL || m.returnsWithTLS || resource.RequiresTLSFromPeers(m.pod)
+	hasSecureURL := m.object != nil && identity.IsSecure(m.object.Spec.PeerURL)
+	return hasSecureURL || m.returnsWithTLS || memberpod.RequiresTLSFromPeers(m.pod)
 }
 
 // countAtStage returns how many members run at a stage, and how many have a Pod at all.
@@ -103,9 +106,9 @@ func (p *plane) countAtStage(stage v1alpha2.TLSStage) (reached, all int) {
 
 // stageOf returns the stage at which a member was started.
 func (p *plane) stageOf(pod *corev1.Pod) v1alpha2.TLSStage {
-	hash, secured := resource.PodTrust(pod, p.cluster.Name, p.kind)
+	hash, secured := memberpod.PodTrust(pod, p.cluster.Name, p.kind)
 	switch {
-	case p.kind == resource.PeerPlane:
+	case p.kind == identity.PeerPlane:
 		return peerStageOf(pod, secured)
 	case !secured:
 		return v1alpha2.TLSPlain
@@ -116,11 +119,11 @@ func (p *plane) stageOf(pod *corev1.Pod) v1alpha2.TLSStage {
 }
 
 func peerStageOf(pod *corev1.Pod, hasCertificate bool) v1alpha2.TLSStage {
-	listens := resource.RequiresTLSFromPeers(pod)
+	listens := memberpod.RequiresTLSFromPeers(pod)
 	switch {
-	case listens && resource.IsSelfSigned(pod):
+	case listens && memberpod.IsSelfSigned(pod):
 		return v1alpha2.TLSSelfSigned
-	case resource.IsSelfSigned(pod):
+	case memberpod.IsSelfSigned(pod):
 		return v1alpha2.TLSLeavingSelfSigned
 	case listens:
 		return v1alpha2.TLSSecured
@@ -132,11 +135,11 @@ func peerStageOf(pod *corev1.Pod, hasCertificate bool) v1alpha2.TLSStage {
 
 // countPlain counts the members that still accept clients without TLS although the spec no longer allows them.
 func (p *plane) countPlain() (n int) {
-	if tls := p.cluster.Spec.TLS; p.kind != resource.ClientPlane || tls == nil || tls.Client == nil || tls.Client.AcceptPlaintext {
+	if tls := p.cluster.Spec.TLS; p.kind != identity.ClientPlane || tls == nil || tls.Client == nil || tls.Client.AcceptPlaintext {
 		return 0
 	}
 	for _, m := range p.members {
-		if resource.AcceptsPlainClients(m.pod) {
+		if memberpod.AcceptsPlainClients(m.pod) {
 			n++
 		}
 	}
@@ -146,7 +149,7 @@ func (p *plane) countPlain() (n int) {
 // stageProgress returns a message that says how many members have reached the current stage, and which stage is the final one. It is empty
 // once all members run as the spec says.
 func (p *plane) stageProgress() string {
-	stage, final := resource.StageOf(p.cluster, p.kind), v1alpha2.TLSStage(p.transportState().FinalStage())
+	stage, final := intent.StageOf(p.cluster, p.kind), v1alpha2.TLSStage(p.transportState().FinalStage())
 	reached, all := p.countAtStage(stage)
 	if plain := p.countPlain(); stage == final && reached == all && plain > 0 {
 		return fmt.Sprintf("%s: %d of %d members still accept clients without TLS", p.kind, plain, all)
@@ -163,7 +166,7 @@ func (p *plane) remainingStages(stage, final v1alpha2.TLSStage) string {
 	switch {
 	case stage == final:
 		return ""
-	case !p.enabled && usesPasswords(p.cluster) && p.kind == resource.ClientPlane:
+	case !p.enabled && usesPasswords(p.cluster) && p.kind == identity.ClientPlane:
 		return "; TLS is not turned off while authentication is on"
 	case stage == v1alpha2.TLSMutual && p.lacksPassword():
 		return "; client certificates stay required until the operator has a root password: set spec.auth.rootCredentialsSecretRef"

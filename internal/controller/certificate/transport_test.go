@@ -4,7 +4,8 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // TestTLSIsTurnedOnAndOffOneMemberAtATime counts the restarts of each member. Turning TLS for peers on takes two: first members get
@@ -47,10 +48,10 @@ func TestTLSIsTurnedOnAndOffOneMemberAtATime(t *testing.T) {
 		if w.restarts != phase.restarts*3 {
 			t.Errorf("%s: %d restarts of 3 members", phase.name, w.restarts)
 		}
-		if got := resource.StageOf(c, resource.ClientPlane); got != phase.client && (phase.client != off || got != plain) {
+		if got := intent.StageOf(c, identity.ClientPlane); got != phase.client && (phase.client != off || got != plain) {
 			t.Errorf("%s: clients are at %s", phase.name, got)
 		}
-		if got := resource.StageOf(c, resource.PeerPlane); got != phase.peer && (phase.peer != off || got != plain) {
+		if got := intent.StageOf(c, identity.PeerPlane); got != phase.peer && (phase.peer != off || got != plain) {
 			t.Errorf("%s: peers are at %s", phase.name, got)
 		}
 		if phase.client != off {

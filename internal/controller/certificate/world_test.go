@@ -25,10 +25,11 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 var (
@@ -65,9 +66,9 @@ type world struct {
 // process is a running member. The keys of its maps are the planes: client connections and peer connections.
 type process struct {
 	silent bool                            // it does not answer handshakes
-	trusts map[resource.Plane]pki.Bundle   // the CAs that it loaded at its start; empty if it requires no certificates
-	shows  map[resource.Plane]pki.Material // the certificates that it shows in handshakes now
-	mounts map[resource.Plane]string       // the Secrets that it has the certificates from
+	trusts map[identity.Plane]pki.Bundle   // the CAs that it loaded at its start; empty if it requires no certificates
+	shows  map[identity.Plane]pki.Material // the certificates that it shows in handshakes now
+	mounts map[identity.Plane]string       // the Secrets that it has the certificates from
 }
 
 func newWorld(t *testing.T, tls v1alpha2.EtcdClusterTLS) *world {
@@ -89,7 +90,7 @@ func newWorld(t *testing.T, tls v1alpha2.EtcdClusterTLS) *world {
 		Status: v1alpha2.EtcdClusterStatus{LastOrdinal: 3},
 	}
 	for n := range int64(3) {
-		c.Status.InitialMembers = append(c.Status.InitialMembers, resource.MemberName(c.Name, c.UID, n+1))
+		c.Status.InitialMembers = append(c.Status.InitialMembers, identity.MemberName(c.Name, c.UID, n+1))
 	}
 	kubetest.Must(t, w.store.Create(t.Context(), c))
 	return w
@@ -161,9 +162,9 @@ func (w *world) Certificate(ctx context.Context, port etcd.Target) (*x509.Certif
 	u, err := url.Parse(endpoint)
 	kubetest.Must(w.t, err)
 	name, _, _ := strings.Cut(u.Hostname(), ".")
-	p, plane := w.running[name], resource.ClientPlane
+	p, plane := w.running[name], identity.ClientPlane
 	if u.Port() == "2380" {
-		plane = resource.PeerPlane
+		plane = identity.PeerPlane
 	}
 	if p == nil || p.silent {
 		return nil, etcd.ErrUnreachable
@@ -192,14 +193,14 @@ func (w *world) mustAccept() {
 	operator := readCertificateSecret(w.secret("demo-operator-tls"))
 	for name, p := range w.running {
 		for other, q := range w.running {
-			if m, ok := q.shows[resource.PeerPlane]; ok {
-				accepts(name+" to "+other, p.trusts[resource.PeerPlane], m, pki.PeerUsages())
+			if m, ok := q.shows[identity.PeerPlane]; ok {
+				accepts(name+" to "+other, p.trusts[identity.PeerPlane], m, pki.PeerUsages())
 			}
 		}
 		if operator.usable {
-			accepts(name, p.trusts[resource.ClientPlane], operator.material, pki.ClientUsages())
+			accepts(name, p.trusts[identity.ClientPlane], operator.material, pki.ClientUsages())
 		}
-		if m, ok := p.shows[resource.ClientPlane]; ok {
+		if m, ok := p.shows[identity.ClientPlane]; ok {
 			accepts("a client", w.clientTrust, m, pki.ServerUsages(false))
 		}
 		w.mustAcceptApplications(name, accepts)
@@ -288,11 +289,11 @@ func (w *world) publishedBundle() pki.Bundle {
 		return pki.Bundle{}
 	}
 	trust := &corev1.ConfigMap{}
-	key := types.NamespacedName{Namespace: demo.Namespace, Name: resource.TrustName(demo.Name, resource.ClientPlane, status.Client.Bundle)}
+	key := types.NamespacedName{Namespace: demo.Namespace, Name: identity.TrustName(demo.Name, identity.ClientPlane, status.Client.Bundle)}
 	kubetest.Must(w.t, w.store.Get(w.t.Context(), key, trust))
 	bundle, err := pki.ParseBundle([]byte(trust.Data["ca.crt"]))
 	kubetest.Must(w.t, err)
-	return bundle.Without(resource.ClientsOnlyCAs(w.cluster(), resource.ClientPlane))
+	return bundle.Without(intent.ClientsOnlyCAs(w.cluster(), identity.ClientPlane))
 }
 
 // expectCondition checks the reason of TLSReady, and that its message contains all parts. Only ReasonCertificatesValid may be True.
@@ -303,7 +304,7 @@ func (w *world) expectCondition(reason string, parts ...string) {
 }
 
 // serials returns the IDs of the certificates that the members show on a plane (client or peer connections).
-func (w *world) serials(kind resource.Plane) (all []string) {
+func (w *world) serials(kind identity.Plane) (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(w.running)) {
 		all = append(all, certificateID(w.running[name].shows[kind].Leaf()))
 	}

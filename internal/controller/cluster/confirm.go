@@ -6,9 +6,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // confirmingReader returns the reader for the second observation, which confirms a step. By default, it reads everything from the API
@@ -23,7 +23,7 @@ func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step model.Step) 
 	mostlyLive := kube.Mix(live, cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
 	switch step.(type) {
 	case model.CreateInitialMember:
-		if resource.IsFirstBootstrap(c) { // the member starts only after GrantEmptyStart, which reads Pods and volumes
+		if intent.IsFirstBootstrap(c) { // the member starts only after GrantEmptyStart, which reads Pods and volumes
 			return kube.Mix(mostlyLive, cached, &corev1.PodList{}, &corev1.PersistentVolumeClaimList{})
 		}
 		return mostlyLive

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -42,7 +43,7 @@ func TestAnEditedPVCLeadsToNoOtherNamespace(t *testing.T) {
 		pod := &corev1.Pod{Namespace: c.Namespace, Name: name}
 		pod.Labels, pod.OwnerReferences = m.Labels, m.OwnerReferences
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{
-			{Name: resource.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
+			{Name: memberpod.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
 		}
 		r, dialer, dialed := newTestReconciler(t, nil, []client.Object{c, pvc, pod}), &dialRecorder{}, false
 		r.Observer.Cached, r.Observer.Dialer = r.live, dialer
@@ -95,7 +96,7 @@ func TestAnEditedPodDoesNotChooseTheSuccessor(t *testing.T) {
 		pod.Annotations[v1alpha2.AnnotationSuccessor] = strings.Replace(string(text), `"123457"`, `"1e-999999999"`, 1)
 		kubetest.Must(t, r.live.Update(t.Context(), pod))
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{
-			{Name: resource.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
+			{Name: memberpod.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
 		}
 		kubetest.Must(t, r.live.Status().Update(t.Context(), pod))
 		if _, seen := look(); seen.Recovery.Successor.Outdated != (name != "nothing") {

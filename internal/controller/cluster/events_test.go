@@ -14,11 +14,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestAQuotaNearTheVolumeSizeSetsAConditionAndRecordsOneEvent(t *testing.T) {
@@ -78,7 +78,7 @@ func TestASmallVolumeIsReportedBeforeTheClusterHasFormed(t *testing.T) {
 
 func TestARestoreFromPlainObjectsRecordsAnEvent(t *testing.T) {
 	for report, want := range map[string]int{`{"succeeded": true, "message": "old.db"}`: 1, `{"succeeded": true}`: 0} {
-		fetch := corev1.ContainerStatus{Name: resource.FetchContainer}
+		fetch := corev1.ContainerStatus{Name: memberpod.FetchContainer}
 		fetch.State.Terminated = &corev1.ContainerStateTerminated{Message: report}
 		pod := &corev1.Pod{Status: corev1.PodStatus{InitContainerStatuses: []corev1.ContainerStatus{fetch}}}
 		s := &observe.State{Cluster: etcdCluster(unchanged), Members: []*observe.Member{{Object: &v1alpha2.EtcdMember{}, Pod: pod}}}

@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // setImage sets status.image. It removes the result of a startup check whose image is no longer desired.
@@ -13,7 +13,7 @@ func (r *Reconciler) setImage(s *observe.State) {
 	if st.Rollout == nil || st.Rollout.Rehearsal == nil {
 		return
 	}
-	if image := st.Rollout.Rehearsal.Image; image != resource.DesiredImages(r.EtcdImages, s.Cluster)[etcdversion.OfImage(image)] {
+	if image := st.Rollout.Rehearsal.Image; image != intent.DesiredImages(r.EtcdImages, s.Cluster)[etcdversion.OfImage(image)] {
 		st.Rollout.Rehearsal = nil
 		clearEmptyRollout(st)
 	}

@@ -9,16 +9,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // checkCRDKeepsInitialData fails if an older CRD would prune status.firstData. The cluster would then start with other data, or none.
 func (r *Reconciler) checkCRDKeepsInitialData(ctx context.Context, c *v1alpha2.EtcdCluster) error {
-	chosen := resource.InitialDataOf(c)
-	if chosen == nil || (chosen.Restore == nil && resource.BootstrapOf(c) == nil) {
+	chosen := intent.InitialDataOf(c)
+	if chosen == nil || (chosen.Restore == nil && intent.BootstrapOf(c) == nil) {
 		return nil
 	}
 	trial := c.DeepCopy()
@@ -40,7 +40,7 @@ func (r *Reconciler) beginInitialRestore(ctx context.Context, s *observe.State) 
 		return err
 	}
 	request := v1alpha2.RecoverySpec{
-		Token: resource.RecoveryToken(resource.InitialToken, c.UID, resource.LastRecoveryNumber(c)), Volumes: resource.ChosenVolumes(c),
+		Token: intent.RecoveryToken(intent.InitialToken, c.UID, intent.LastRecoveryNumber(c)), Volumes: intent.ChosenVolumes(c),
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		setDefaultsOfNewCluster(s, st)
@@ -53,7 +53,7 @@ func (r *Reconciler) recordInitialData(s *observe.State, st *v1alpha2.EtcdCluste
 	st.WantedVersion = s.Cluster.Spec.Version
 	r.recordDefaultPolicy(s, st)
 	setToken(s, st)
-	st.FirstData = resource.InitialDataOf(s.Cluster)
+	st.FirstData = intent.InitialDataOf(s.Cluster)
 	st.FirstDataChosen = st.FirstData != nil ||
 		s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == model.InitialDataChoice(string(s.Cluster.UID), true)
 }

@@ -9,6 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -29,8 +31,8 @@ func newOrphans() *orphans {
 	for _, object := range append(o.others, o.member) {
 		object.SetOwnerReferences(nil)
 	}
-	from := &v1alpha2.RestoreSpec{Volumes: &[]string{resource.PVCNameOf(o.member)}}
-	o.cluster.Annotations = map[string]string{v1alpha2.AnnotationStartWith: resource.InitialDataRequest(o.cluster, from, "")}
+	from := &v1alpha2.RestoreSpec{Volumes: &[]string{identity.PVCNameOf(o.member)}}
+	o.cluster.Annotations = map[string]string{v1alpha2.AnnotationStartWith: intent.InitialDataRequest(o.cluster, from, "")}
 	return o
 }
 
@@ -65,7 +67,7 @@ func TestNoRestoreBeginsIfTheCRDPrunesTheChosenData(t *testing.T) {
 			}
 			return nil
 		})
-		if resource.IsInitialRestore(o.cluster) == prunes {
+		if intent.IsInitialRestore(o.cluster) == prunes {
 			t.Errorf("the CRD prunes: %t, and status.recovery is %+v", prunes, o.cluster.Status.Recovery)
 		}
 		if prunes {

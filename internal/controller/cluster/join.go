@@ -8,11 +8,11 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/join"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // beginJoin records the external cluster. Once its ID is in the status, no Pod may bootstrap a new one. The cluster token only marks the
@@ -41,7 +41,7 @@ func setJoin(s *observe.State, observed model.Cluster, d model.Decision, st *v1a
 	hasExternal := slices.ContainsFunc(observed.UnknownMembers, func(m model.UnknownMember) bool { return m.External })
 	isAlone := (observed.HasMemberList && !hasExternal) || st.ClusterID == ""
 	switch c := s.Cluster; {
-	case resource.IsJoining(c):
+	case intent.IsJoining(c):
 		before := ptr.Deref(st.Join, v1alpha2.JoinStatus{})
 		st.Join = joinProgress(s, observed, d, before, now)
 		if st.Join.Reached != before.Reached {

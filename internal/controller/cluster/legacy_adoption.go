@@ -11,9 +11,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // recordLegacyAdoption records the phase of a legacy adoption, in which this operator converts a cluster that version 0.5 created. In the
@@ -24,7 +28,7 @@ func (r *Reconciler) recordLegacyAdoption(ctx context.Context, s *observe.State,
 	record.Since = metav1.NewTime(r.Now())
 	err := r.writeLegacyAdoption(ctx, s, record)
 	if apierrors.IsInvalid(err) { // a flag has a value that its option does not allow; CustomizationIgnored reports the flags
-		record.Options = resource.InheritedOptions()
+		record.Options = intent.InheritedOptions()
 		return r.writeLegacyAdoption(ctx, s, record)
 	}
 	return err
@@ -41,7 +45,7 @@ func (r *Reconciler) writeLegacyAdoption(ctx context.Context, s *observe.State, 
 				st.TLS = nil // version 0.5 may have written status.tls without having created certificates
 			}
 			for _, m := range s.Members {
-				resource.InheritSelfSigned(m.Object, st)
+				intent.InheritSelfSigned(m.Object, st)
 			}
 		}
 		st.TakeOver = &record
@@ -51,7 +55,7 @@ func (r *Reconciler) writeLegacyAdoption(ctx context.Context, s *observe.State, 
 		if id := observe.ParseID(st.ClusterID); id != 0 {
 			st.ClusterID = observe.FormatID(id) // version 0.5 wrote leading zeros
 		}
-		st.ClusterToken = cmp.Or(st.ClusterToken, resource.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID))
+		st.ClusterToken = cmp.Or(st.ClusterToken, identity.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID))
 		for _, m := range s.Members {
 			if !slices.Contains(st.InitialMembers, m.Object.Name) {
 				st.InitialMembers = append(st.InitialMembers, m.Object.Name)
@@ -65,14 +69,14 @@ func (r *Reconciler) writeLegacyAdoption(ctx context.Context, s *observe.State, 
 // status.initialMembers, counted from 1.
 func (r *Reconciler) convertMember(ctx context.Context, s *observe.State, m *observe.Member) error {
 	ordinal := int64(slices.Index(s.Cluster.Status.InitialMembers, m.Object.Name) + 1)
-	directory := resource.InheritedDirectory(m.Object, m.Pod, m.PVC)
+	directory := memberpod.InheritedDirectory(m.Object, m.Pod, m.PVC)
 	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.Convert(s.Cluster, o, ordinal, directory) })
 }
 
 // shareVolume makes the cluster an additional owner of a volume. The EtcdMember stays its controller, as version 0.5 expects.
 func (r *Reconciler) shareVolume(ctx context.Context, s *observe.State, pvc *corev1.PersistentVolumeClaim) error {
 	changed := pvc.DeepCopy()
-	resource.SharePVC(s.Cluster, changed)
+	storage.SharePVC(s.Cluster, changed)
 	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
 		return fmt.Errorf("make the cluster an owner of volume %s: %w", pvc.Name, err)
 	}

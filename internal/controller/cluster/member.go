@@ -10,6 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -25,29 +27,29 @@ var (
 // createInitialMember creates the EtcdMember for a name in status.initialMembers, the members that bootstrap the cluster. The name is
 // derived from the member's ordinal, so the ordinal is found by trying all that were given out.
 func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, observed model.Cluster, name string) error {
-	if resource.IsRebootstrapping(s.Cluster) {
+	if intent.IsRebootstrapping(s.Cluster) {
 		return r.createSuccessorMember(ctx, s)
 	}
-	intent := resource.MemberIntent{InitialMember: true, Restore: s.Restore, InitialAuth: s.InitialAuth()}
-	if resource.StartsWithData(s.Cluster) && intent.Restore == nil {
+	in := resource.MemberIntent{InitialMember: true, Restore: s.Restore, InitialAuth: s.InitialAuth()}
+	if intent.StartsWithData(s.Cluster) && in.Restore == nil {
 		return fmt.Errorf("create initial member %s: %w", name, errNoSnapshot)
 	}
-	peers := make([]resource.Peer, len(s.Cluster.Status.InitialMembers))
+	peers := make([]identity.Peer, len(s.Cluster.Status.InitialMembers))
 	for i, member := range s.Cluster.Status.InitialMembers {
-		peers[i] = resource.Peer{Name: member, URL: resource.DesiredPeerURL(s.Cluster, member)}
+		peers[i] = identity.Peer{Name: member, URL: intent.DesiredPeerURL(s.Cluster, member)}
 	}
-	intent.InitialCluster = resource.InitialCluster(peers...)
+	in.InitialCluster = identity.InitialCluster(peers...)
 	for n := s.Cluster.Status.LastOrdinal; n > 0; n-- {
-		if resource.MemberName(s.Cluster.Name, s.Cluster.UID, n) == name {
-			intent.Ordinal = n
+		if identity.MemberName(s.Cluster.Name, s.Cluster.UID, n) == name {
+			in.Ordinal = n
 		}
 	}
-	if intent.Ordinal == 0 {
+	if in.Ordinal == 0 {
 		return fmt.Errorf("create initial member %s: status.initialMembers has this name, but the operator never gave it to a member "+
 			"(status.lastOrdinal is %d)",
 			name, s.Cluster.Status.LastOrdinal)
 	}
-	return r.createMember(ctx, s, observed, intent)
+	return r.createMember(ctx, s, observed, in)
 }
 
 func (r *Reconciler) createMember(ctx context.Context, s *observe.State, observed model.Cluster, intent resource.MemberIntent) error {
@@ -69,7 +71,7 @@ func (r *Reconciler) restoreLabels(ctx context.Context, wanted *v1alpha2.EtcdMem
 	if err := r.Observer.APIReader.Get(ctx, client.ObjectKeyFromObject(wanted), existing); err != nil {
 		return fmt.Errorf("get existing EtcdMember %s: %w", wanted.Name, err)
 	}
-	if resource.ClusterUID(existing) != resource.ClusterUID(wanted) {
+	if identity.ClusterUID(existing) != identity.ClusterUID(wanted) {
 		return fmt.Errorf("create EtcdMember %s: %w", wanted.Name, errNameConflict)
 	}
 	return r.patchMember(ctx, existing, func(m *v1alpha2.EtcdMember) { resource.SetLabels(wanted, m) })
@@ -120,8 +122,8 @@ func (r *Reconciler) patchMember(ctx context.Context, m *v1alpha2.EtcdMember, ch
 func (r *Reconciler) grantEmptyStart(ctx context.Context, s *observe.State, m *observe.Member) error {
 	return r.patchMemberStatus(ctx, m, func(st *v1alpha2.EtcdMemberStatus) {
 		st.Grant = &v1alpha2.StartGrant{State: v1alpha2.GrantOpen}
-		if m.Object.Name == resource.SuccessorName(s.Cluster) {
-			st.Grant = resource.SuccessorOf(s.Cluster).Grant
+		if m.Object.Name == intent.SuccessorName(s.Cluster) {
+			st.Grant = intent.SuccessorOf(s.Cluster).Grant
 		}
 	})
 }

@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -14,7 +14,7 @@ func (r *Reconciler) recordDefaultPolicy(s *observe.State, st *v1alpha2.EtcdClus
 		return
 	}
 	st.DefaultNetworkPolicy = true
-	if resource.NeedsIsolation(&v1alpha2.EtcdCluster{Spec: s.Cluster.Spec, Status: *st}) {
+	if intent.NeedsIsolation(&v1alpha2.EtcdCluster{Spec: s.Cluster.Spec, Status: *st}) {
 		r.setPoliciesPending(s, st, "creating the NetworkPolicies")
 	}
 }

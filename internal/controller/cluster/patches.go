@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -20,7 +21,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/patch"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // recordPatches updates status.patches. It reports whether the observation is outdated, because the desired version may have changed.
@@ -79,19 +79,19 @@ func (r *Reconciler) patchInput(s *observe.State, observed model.Cluster, next m
 	}
 	if in.Enabled {
 		var err error
-		if in.RunAfter, err = resource.PatchTimes(c, in.Now); err != nil {
+		if in.RunAfter, err = intent.PatchTimes(c, in.Now); err != nil {
 			in.Invalid = err.Error()
 		}
 	}
 	current, _ := etcdversion.Parse(in.Current)
-	images := resource.ImagesFor(r.Observer.Images, c.Spec.Customization)
-	in.Newest = resource.RaiseToPatch(c, in.Current, images.NewestPatch(current).String())
+	images := intent.ImagesFor(r.Observer.Images, c.Spec.Customization)
+	in.Newest = intent.RaiseToPatch(c, in.Current, images.NewestPatch(current).String())
 	in.HasBegun = slices.ContainsFunc(observed.Versions.Members, func(m model.MemberVersion) bool { return m.Given == in.Target })
 	check := observed.StartupCheck
-	switch f := resource.FailedRollout(c); {
+	switch f := intent.FailedRollout(c); {
 	case f != nil:
 		in.Failure = observe.OneLine(f.Member + ": " + f.Reason + " " + f.Message)
-		in.MemberFailed = resource.IsVersionRolledBack(c)
+		in.MemberFailed = intent.IsVersionRolledBack(c)
 	case check.Result == model.StartupRefused, check.Result == model.StartupPrevented:
 		in.Failure = observe.OneLine("the startup check failed: " + check.Message)
 	}

@@ -12,9 +12,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/patch"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // patchCacheLag is how long the start of a patch is remembered before the cache has to show it.
@@ -87,8 +87,8 @@ func (f *patchFleet) addCluster(c *v1alpha2.EtcdCluster) {
 		return
 	}
 	f.add(buildOf(c, st.Version), patch.Fleet{Proven: st.Version == st.Template.Version})
-	failed := resource.FailedRollout(c) // this includes a patch that a user has requested
-	if resource.IsVersionRolledBack(c) && etcdversion.IsNewerPatch(st.WantedVersion, st.Template.Version) {
+	failed := intent.FailedRollout(c) // this includes a patch that a user has requested
+	if intent.IsVersionRolledBack(c) && etcdversion.IsNewerPatch(st.WantedVersion, st.Template.Version) {
 		f.add(buildOf(c, st.WantedVersion), patch.Fleet{RolledBackAt: failed.Time.Time})
 	}
 	if p := st.Patches; p != nil {

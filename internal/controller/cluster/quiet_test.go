@@ -8,8 +8,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestOnlyQuickStepsOfANewClusterAreNotReported(t *testing.T) {
@@ -17,7 +17,7 @@ func TestOnlyQuickStepsOfANewClusterAreNotReported(t *testing.T) {
 		"quiet":          unchanged,
 		"after a wait":   func(c *v1alpha2.EtcdCluster) { c.Status.LastProgressTime.Time = noon.Add(-quietPeriod) },
 		"a new spec":     func(c *v1alpha2.EtcdCluster) { c.Generation++ },
-		"an old cluster": func(c *v1alpha2.EtcdCluster) { c.Status.Template = new(resource.Template(c)) },
+		"an old cluster": func(c *v1alpha2.EtcdCluster) { c.Status.Template = new(intent.Template(c)) },
 	} {
 		c := etcdCluster(unchanged)
 		c.Status.ObservedGeneration, c.Status.LastProgressTime = 1, &metav1.Time{Time: noon}

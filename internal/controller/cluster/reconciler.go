@@ -16,6 +16,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -23,7 +24,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/refusal"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
@@ -204,7 +204,7 @@ func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed model.Clust
 	}
 	r.Metrics.SetCluster(client.ObjectKeyFromObject(c), observed)
 	r.Metrics.SetRPO(client.ObjectKeyFromObject(c), inventory.RPOOf(c, r.Now()))
-	failed := resource.FailedRollout(c) != nil || resource.HasFailedPatch(c)
+	failed := intent.FailedRollout(c) != nil || intent.HasFailedPatch(c)
 	r.Metrics.SetRollout(client.ObjectKeyFromObject(c), int(c.Status.UpdatedMembers), failed)
 }
 

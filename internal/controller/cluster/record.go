@@ -9,12 +9,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // recordStatus writes a decision into the status of the EtcdCluster, before the operator acts on it.
@@ -37,7 +38,7 @@ func (r *Reconciler) annotateWithUID(ctx context.Context, c *v1alpha2.EtcdCluste
 		return
 	}
 	marked := c.DeepCopy()
-	resource.RecordUID(marked, c.UID)
+	identity.RecordUID(marked, c.UID)
 	if err := kube.Patch(ctx, r.Client, c, marked); err != nil {
 		log.FromContext(ctx).Info("cannot annotate the EtcdCluster with its UID yet", "error", err)
 		return
@@ -68,7 +69,7 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 		st.InitialMembers = nil // an in-memory standby may have had an initial member before
 		for range count {
 			s.LastOrdinal++
-			st.InitialMembers = append(st.InitialMembers, resource.MemberName(s.Cluster.Name, s.Cluster.UID, s.LastOrdinal))
+			st.InitialMembers = append(st.InitialMembers, identity.MemberName(s.Cluster.Name, s.Cluster.UID, s.LastOrdinal))
 		}
 		st.LastOrdinal = s.LastOrdinal
 		r.recordInitialData(s, st)
@@ -77,7 +78,7 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 
 func setToken(s *observe.State, st *v1alpha2.EtcdClusterStatus) {
 	setDefaultsOfNewCluster(s, st)
-	st.ClusterToken = resource.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID)
+	st.ClusterToken = identity.ClusterToken(s.Cluster.Namespace, s.Cluster.Name, s.Cluster.UID)
 }
 
 // setDefaultsOfNewCluster gives a cluster without a token and without members the current defaults for the topology spread, and for TLS
@@ -173,7 +174,7 @@ func (r *Reconciler) recordRollout(ctx context.Context, s *observe.State, change
 // recordFailure records in status.rollout that a member failed to start with the desired configuration, and when to retry, if at all.
 func (r *Reconciler) recordFailure(ctx context.Context, s *observe.State, step model.RecordFailure) error {
 	failed := &v1alpha2.FailedRollout{
-		Template: resource.TemplateHash(resource.Template(s.Cluster)), Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now()),
+		Template: intent.TemplateHash(intent.Template(s.Cluster)), Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now()),
 	}
 	if f := s.Find(step.Name).Object.Status.Failure; f != nil {
 		failed.Message = f.Message
@@ -189,7 +190,7 @@ func (r *Reconciler) recordStartupCheck(
 ) error {
 	ro := s.Rollout(observed.RolloutChoice)
 	result := &v1alpha2.RehearsalStatus{
-		Template:    resource.StartupCheckHash(ro.Requested()),
+		Template:    intent.StartupCheckHash(ro.Requested()),
 		Image:       ro.ListedImage(),
 		ImageFailed: ro.ListedImageFails(),
 		Result:      observe.StartupCheckResult(step.Result),
@@ -218,9 +219,9 @@ func clearEmptyRollout(st *v1alpha2.EtcdClusterStatus) {
 // clearOutdatedFailure removes the record of a failed rollout once the spec asks for other settings, or once all members run well with the
 // settings that failed. The second case happens if no rollback was possible and a retry succeeded.
 func clearOutdatedFailure(c *v1alpha2.EtcdCluster, st *v1alpha2.EtcdClusterStatus) {
-	f := resource.FailedRollout(c)
-	succeeded := f != nil && st.Template != nil && f.Template == resource.TemplateHash(*st.Template)
-	if f == nil || (!succeeded && f.Template == resource.TemplateHash(resource.Template(c))) {
+	f := intent.FailedRollout(c)
+	succeeded := f != nil && st.Template != nil && f.Template == intent.TemplateHash(*st.Template)
+	if f == nil || (!succeeded && f.Template == intent.TemplateHash(intent.Template(c))) {
 		return
 	}
 	st.Rollout.Failed = nil

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/recovery"
@@ -24,10 +25,10 @@ func (r *Reconciler) changeRecovery(ctx context.Context, s *observe.State, chang
 // beginRecovery records the request, with its deadline and the data source that the user has confirmed.
 func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase model.RecoveryPhase) error {
 	c := s.Cluster
-	askedAt := resource.RecoveryRequestTime(c, r.Now())
+	askedAt := intent.RecoveryRequestTime(c, r.Now())
 	recovery := &v1alpha2.RecoveryStatus{
 		Request: *c.Spec.Recovery.DeepCopy(), Phase: v1alpha2.RecoveryPhase(phase), StartedAt: metav1.NewTime(r.Now()),
-		PreviousClusterID: c.Status.ClusterID, Origin: resource.LastRecoverySource(c), FollowsSpec: true,
+		PreviousClusterID: c.Status.ClusterID, Origin: intent.LastRecoverySource(c), FollowsSpec: true,
 		// If true, the successor starts with the last known good settings instead of the spec.
 		ProvenSettings: recovery.MayRecoverWithLastGood(observe.BuildCluster(s, r.Now())),
 	}
@@ -39,8 +40,8 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 	}
 	if loss := c.Status.QuorumLoss; loss != nil {
 		recovery.LostSince = &loss.Since
-		recovery.Successor = resource.PreparationOf(&c.Status).Successor
-		if !resource.HasDataSource(recovery.Request) {
+		recovery.Successor = intent.PreparationOf(&c.Status).Successor
+		if !intent.HasDataSource(recovery.Request) {
 			recovery.Data = loss.Data
 		}
 	}
@@ -80,11 +81,11 @@ func (r *Reconciler) abortOrRestartRecovery(ctx context.Context, s *observe.Stat
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		recovery := st.Recovery
 		wasStopping := recovery.Phase == v1alpha2.RecoveryStopping
-		if wasStopping && recovery.LostSince != nil && resource.HasSpeculativeSuccessor(s.Cluster) {
+		if wasStopping && recovery.LostSince != nil && intent.HasSpeculativeSuccessor(s.Cluster) {
 			// beginStop has removed it. The token is used up, so the next reconcile replaces it.
 			st.QuorumLoss = &v1alpha2.QuorumLossStatus{Since: *recovery.LostSince, Token: recovery.Request.Token}
 		}
-		if st.QuorumLoss != nil && resource.HasSpeculativeSuccessor(s.Cluster) {
+		if st.QuorumLoss != nil && intent.HasSpeculativeSuccessor(s.Cluster) {
 			st.QuorumLoss.Preparation = &v1alpha2.RecoveryPreparation{
 				State: v1alpha2.PreparationRunning, Successor: recovery.Successor, ProvenSettings: recovery.ProvenSettings,
 			}
@@ -105,9 +106,9 @@ func (r *Reconciler) commitToSource(ctx context.Context, s *observe.State, name 
 	restore.Source = source.Restore.Source // the Pod may have been created before the newest volume was known
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		recovery := st.Recovery
-		if resource.AwaitsInitialRestore(s.Cluster) {
+		if intent.AwaitsInitialRestore(s.Cluster) {
 			r.recordInitialData(s, st)
-			recovery.Request.Volumes = resource.ChosenVolumes(s.Cluster)
+			recovery.Request.Volumes = intent.ChosenVolumes(s.Cluster)
 			if names := s.VolumesOfCopiedCluster(name); len(names) > 0 {
 				st.RestoredVolumes = &v1alpha2.RestoredVolumesStatus{Names: names}
 			}
@@ -120,7 +121,7 @@ func (r *Reconciler) commitToSource(ctx context.Context, s *observe.State, name 
 			pinArchivePoint(recovery, point)
 		}
 		// Copy the confirmations, because spec.recovery may be removed from now on.
-		recovery.Request.NodesOff, recovery.Request.Force = resource.RecoveryConfirmation(s.Cluster)
+		recovery.Request.NodesOff, recovery.Request.Force = intent.RecoveryConfirmation(s.Cluster)
 	})
 }
 
@@ -163,7 +164,7 @@ func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 		recovery.ReusesVolumes = recovery.Successor.Beside != ""
 		recovery.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds
 		// These describe the previous members.
-		if !resource.IsInitialRestore(s.Cluster) {
+		if !intent.IsInitialRestore(s.Cluster) {
 			st.Auth = heldAuth(st.Auth)
 		}
 		st.Consistency = nil

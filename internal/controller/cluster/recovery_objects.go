@@ -16,7 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -25,6 +27,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // This file has the steps for the Pods and volumes of a recovery.
@@ -39,12 +42,12 @@ func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, observ
 	next := &v1alpha2.RecoverySuccessor{
 		Ordinal: s.LastOrdinal + 1, Since: metav1.NewTime(r.Now()), Beside: step.Beside, Speculative: step.Speculative,
 	}
-	if before := resource.SuccessorOf(s.Cluster); before != nil && before.Beside != "" && step.Beside != "" {
+	if before := intent.SuccessorOf(s.Cluster); before != nil && before.Beside != "" && step.Beside != "" {
 		next.Tried = append(slices.Clone(before.Tried), before.Beside)
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.LastOrdinal = next.Ordinal
-		if resource.ActiveRecovery(s.Cluster) != nil {
+		if intent.ActiveRecovery(s.Cluster) != nil {
 			st.Recovery.Successor = next
 			return
 		}
@@ -57,14 +60,14 @@ func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, observ
 // createSuccessorVolume creates the PVC of the successor. On a shared volume, it records the successor's directory as unused instead, so
 // that the directory is deleted if the recovery fails.
 func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State, observed model.Cluster) error {
-	record := resource.SuccessorOf(s.Cluster)
+	record := intent.SuccessorOf(s.Cluster)
 	if record.Beside == "" {
 		source, _ := safety.PlannedData(observed)
 		return r.createOnce(ctx, resource.SuccessorPVC(s.Cluster, s.Recovery().RecordForCopyOf(source)))
 	}
 	pvc := s.Recovery().SuccessorPVC()
-	own := resource.UnusedData{Directory: resource.SharedDirectory(record.Ordinal)}
-	return r.recordUnusedData(ctx, pvc, append(resource.UnusedDataOf(pvc), own))
+	own := storage.UnusedData{Directory: storage.SharedDirectory(record.Ordinal)}
+	return r.recordUnusedData(ctx, pvc, append(storage.UnusedDataOf(pvc), own))
 }
 
 func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, name string) error {
@@ -73,8 +76,8 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	restore := source.Restore.DeepCopy()
 	m.Spec.Restore = restore
 	restore.Prepared = true
-	restore.RevisionBump, restore.MinRevision = observe.RevisionsOfRestore(s.Cluster, resource.IsInitialRestore(s.Cluster), r.Now())
-	p := resource.SuccessorPlan{Member: m.Spec, Source: name, RemovedUsers: resource.RemovedUsers(s.Cluster)}
+	restore.RevisionBump, restore.MinRevision = observe.RevisionsOfRestore(s.Cluster, intent.IsInitialRestore(s.Cluster), r.Now())
+	p := resource.SuccessorPlan{Member: m.Spec, Source: name, RemovedUsers: intent.RemovedUsers(s.Cluster)}
 	restore.Access, p.Root = s.Recovery().RestoredAccess(restore)
 	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent(s.Cluster)}
 	in.IsChosen = s.Recovery().IsChosen(source)
@@ -119,11 +122,11 @@ func (r *Reconciler) checkStoreAccess(ctx context.Context, m *v1alpha2.EtcdMembe
 func (r *Reconciler) recordSuccessor(ctx context.Context, s *observe.State) error {
 	pod := s.Recovery().SuccessorPod()
 	grant := &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, PodUID: string(pod.UID), VolumeUID: string(pod.UID)}
-	if len(resource.PVCsOf(pod)) > 0 {
+	if len(memberpod.PVCsOf(pod)) > 0 {
 		grant.VolumeUID = string(s.Recovery().SuccessorPVC().UID)
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		resource.SuccessorOf(&v1alpha2.EtcdCluster{Status: *st}).Grant = grant
+		intent.SuccessorOf(&v1alpha2.EtcdCluster{Status: *st}).Grant = grant
 	})
 }
 
@@ -152,7 +155,7 @@ func (r *Reconciler) agentIntent() resource.AgentIntent {
 
 // createInspectionPod creates the Pod that inspects the data on a volume.
 func (r *Reconciler) createInspectionPod(ctx context.Context, s *observe.State, observed model.Cluster, name string) error {
-	if resource.ActiveRecovery(s.Cluster) != nil {
+	if intent.ActiveRecovery(s.Cluster) != nil {
 		if err := r.ensureTransferSecret(ctx, s.Cluster); err != nil {
 			return err
 		}
@@ -239,13 +242,13 @@ func (r *Reconciler) deleteLeftover(ctx context.Context, o client.Object) error 
 
 func (r *Reconciler) forgetData(ctx context.Context, s *observe.State, step model.ForgetData) error {
 	pvc := s.FindPVC(step.Volume)
-	isDeleted := func(d resource.UnusedData) bool { return d.Directory == step.Directory }
-	return r.recordUnusedData(ctx, pvc, slices.DeleteFunc(resource.UnusedDataOf(pvc), isDeleted))
+	isDeleted := func(d storage.UnusedData) bool { return d.Directory == step.Directory }
+	return r.recordUnusedData(ctx, pvc, slices.DeleteFunc(storage.UnusedDataOf(pvc), isDeleted))
 }
 
-func (r *Reconciler) recordUnusedData(ctx context.Context, pvc *corev1.PersistentVolumeClaim, all []resource.UnusedData) error {
+func (r *Reconciler) recordUnusedData(ctx context.Context, pvc *corev1.PersistentVolumeClaim, all []storage.UnusedData) error {
 	changed := pvc.DeepCopy()
-	resource.SetUnusedData(changed, all)
+	storage.SetUnusedData(changed, all)
 	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
 		return fmt.Errorf("annotate volume %s: %w", pvc.Name, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -36,7 +37,7 @@ func TestARecoveryBeginsAtTheFloorUnlessTheClusterHasReachedIt(t *testing.T) {
 			t.Fatal(err)
 		}
 		pod := &corev1.Pod{}
-		if err := r.live.Get(t.Context(), client.ObjectKey{Namespace: c.Namespace, Name: resource.SuccessorName(c)}, pod); err != nil {
+		if err := r.live.Get(t.Context(), client.ObjectKey{Namespace: c.Namespace, Name: intent.SuccessorName(c)}, pod); err != nil {
 			t.Fatal(err)
 		}
 		if given, _ := resource.SuccessorPlanOf(pod); given.Member.Restore.MinRevision != want {

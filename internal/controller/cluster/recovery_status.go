@@ -6,12 +6,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/recovery"
 	"github.com/cozystack/etcd-operator/internal/plan/safety"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // setRecovery sets the parts of the status that describe a quorum loss and a recovery.
@@ -55,7 +55,7 @@ func recoveryProgress(st *v1alpha2.EtcdClusterStatus, observed model.Cluster, no
 	r.Phase = v1alpha2.RecoveryPhase(recovery.ReachedPhase(observed))
 	switch {
 	case r.Phase == v1alpha2.RecoveryChecking, r.Phase == v1alpha2.RecoveryStopping:
-		r.ExpiresAt = resource.RecoveryDeadline(r, recovery.ConfirmationTimeout, now.Time)
+		r.ExpiresAt = intent.RecoveryDeadline(r, recovery.ConfirmationTimeout, now.Time)
 	case r.Phase == v1alpha2.RecoveryGrowing && r.Phase != st.Recovery.Phase:
 		r.ServingSince = &now
 	}
@@ -84,7 +84,7 @@ var remainingStates = map[model.Remains]v1alpha2.RemainingState{
 func quorumLoss(
 	s *observe.State, observed model.Cluster, d model.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time,
 ) *v1alpha2.QuorumLossStatus {
-	active := resource.ActiveRecovery(s.Cluster)
+	active := intent.ActiveRecovery(s.Cluster)
 	if active == nil && observed.Recovery.Phase == model.RecoveryStopping { // this reconcile has aborted it, so observed is outdated
 		return st.QuorumLoss
 	}
@@ -97,14 +97,14 @@ func quorumLoss(
 	}
 	loss.Permanent = observed.IsQuorumGone()
 	loss.Members = remainingVoters(observed)
-	_, number, isValid := resource.ParseRecoveryToken(loss.Token, s.Cluster.UID)
-	used := resource.LastRecoveryNumber(s.Cluster)
+	_, number, isValid := intent.ParseRecoveryToken(loss.Token, s.Cluster.UID)
+	used := intent.LastRecoveryNumber(s.Cluster)
 	if active == nil && observed.Recovery.Phase != model.RecoveryChecking { // a request has its own sources
 		isValid = setPlannedData(s, observed, loss) && number > used
-		loss.Preparation = preparation(resource.PreparationOf(st), recovery.PreparationAfter(observed, d))
+		loss.Preparation = preparation(intent.PreparationOf(st), recovery.PreparationAfter(observed, d))
 	}
 	if !isValid {
-		loss.Token = resource.RecoveryToken(resource.QuorumToken, s.Cluster.UID, max(now.Unix(), used+1, number+1))
+		loss.Token = intent.RecoveryToken(intent.QuorumToken, s.Cluster.UID, max(now.Unix(), used+1, number+1))
 	}
 	return loss
 }

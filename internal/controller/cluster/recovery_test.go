@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -41,7 +42,7 @@ func TestARecoveryThatStartsOverBeginsAtHigherRevisions(t *testing.T) {
 			c = s.Cluster
 		}
 		pod := &corev1.Pod{}
-		if err := r.live.Get(t.Context(), client.ObjectKey{Namespace: c.Namespace, Name: resource.SuccessorName(c)}, pod); err != nil {
+		if err := r.live.Get(t.Context(), client.ObjectKey{Namespace: c.Namespace, Name: intent.SuccessorName(c)}, pod); err != nil {
 			t.Fatal(err)
 		}
 		given, _ := resource.SuccessorPlanOf(pod)

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/lifecycle"
@@ -57,7 +58,7 @@ func (r *Reconciler) podIntent(c *v1alpha2.EtcdCluster) resource.PodIntent {
 	return resource.PodIntent{
 		ShutdownDelay: r.ShutdownDelay,
 		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs, Proxy: r.Proxy,
-		EtcdImages: resource.ClusterImages(r.EtcdImages, c),
+		EtcdImages: intent.ClusterImages(r.EtcdImages, c),
 	}
 }
 

@@ -11,10 +11,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // +kubebuilder:rbac:groups="",resources=pods;pods/resize,verbs=patch
@@ -22,13 +23,13 @@ import (
 // resizePod requests an in-place resize of the Pod of m, and records the result. The request is idempotent, so a crash in between is safe.
 func (r *Reconciler) resizePod(ctx context.Context, m *observe.Member) error {
 	patch := client.StrategicMergeFrom(m.Pod, client.MergeFromWithOptimisticLock{})
-	pod := resource.Resized(m.Object, m.Pod, true)
+	pod := memberpod.Resized(m.Object, m.Pod, true)
 	err := r.Client.SubResource("resize").Patch(ctx, pod, patch)
 	if kube.IsRefusal(err) { // Kubernetes resizes init containers only since 1.36
-		pod = resource.Resized(m.Object, m.Pod, false)
+		pod = memberpod.Resized(m.Object, m.Pod, false)
 		err = r.Client.SubResource("resize").Patch(ctx, pod, patch)
 	}
-	record, _ := resource.ResizeOf(m.Object, m.Pod)
+	record, _ := memberpod.ResizeOf(m.Object, m.Pod)
 	record.Asked = r.Now()
 	record.Refusal = ""
 	switch {
@@ -38,16 +39,16 @@ func (r *Reconciler) resizePod(ctx context.Context, m *observe.Member) error {
 		record.Refusal = observe.OneLine(kube.Message(err))
 	case err != nil:
 		return fmt.Errorf("resize Pod %s: %w", pod.Name, err)
-	case !resource.AsksForSize(m.Object, pod):
+	case !memberpod.AsksForSize(m.Object, pod):
 		record.Refusal = "a webhook or a policy has changed the request"
 	}
-	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.RecordResize(o, record) })
+	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { intent.RecordResize(o, record) })
 }
 
 // finishResize marks the Pod as resized, and then clears the annotation of the EtcdMember. After a crash in between, the step is repeated.
 func (r *Reconciler) finishResize(ctx context.Context, m *observe.Member) error {
 	pod := m.Pod.DeepCopy()
-	resource.MarkResized(m.Object, pod)
+	memberpod.MarkResized(m.Object, pod)
 	if err := kube.Patch(ctx, r.Client, m.Pod, pod); err != nil {
 		return fmt.Errorf("annotate Pod %s: %w", pod.Name, err)
 	}
@@ -57,20 +58,20 @@ func (r *Reconciler) finishResize(ctx context.Context, m *observe.Member) error 
 func (r *Reconciler) takeRecommendation(ctx context.Context, s *observe.State, step model.TakeRecommendation) error {
 	a := autoscalingStatus(s, r.Now())
 	a.Current = v1alpha2.Recommendation{Requests: corev1.ResourceList{}, ScalesLimits: step.ScalesLimits}
-	for i, name := range resource.Resizable {
+	for i, name := range intent.Resizable {
 		if step.Requests[i] > 0 {
-			a.Current.Requests[name] = resource.Quantity(name, step.Requests[i])
+			a.Current.Requests[name] = intent.Quantity(name, step.Requests[i])
 		}
 	}
 	a.Method = string(step.Method)
 	a.Time = &metav1.Time{Time: r.Now()}
 	a.Failure = ""
 	a.PolicyHash = s.Autoscaler.PolicyHash
-	a.ResourcesHash = resource.ResourcesHash(s.Cluster.Spec.Resources)
+	a.ResourcesHash = intent.ResourcesHash(s.Cluster.Spec.Resources)
 	after := s.Cluster.DeepCopy()
 	after.Status.Autoscaling = a
-	if f := resource.FailedRollout(after); f != nil && f.Template == resource.TemplateHash(resource.Template(s.Cluster)) {
-		f.Template = resource.TemplateHash(resource.Template(after)) // more memory is no reason to try failed settings again
+	if f := intent.FailedRollout(after); f != nil && f.Template == intent.TemplateHash(intent.Template(s.Cluster)) {
+		f.Template = intent.TemplateHash(intent.Template(after)) // more memory is no reason to try failed settings again
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { *st = after.Status })
 }
@@ -107,10 +108,10 @@ func autoscalingStatus(s *observe.State, now time.Time) *v1alpha2.AutoscalingSta
 	if a == nil {
 		return firstAutoscalingStatus(s, now)
 	}
-	if !resource.IsAutoscaled(s.Cluster) {
+	if !intent.IsAutoscaled(s.Cluster) {
 		a.ResourcesHash = ""
 	}
-	if resource.HasRunWithResources(s.Cluster) && a.Failure == "" {
+	if intent.HasRunWithResources(s.Cluster) && a.Failure == "" {
 		a.Previous = *a.Current.DeepCopy()
 		a.Failures = 0
 	}
@@ -119,7 +120,7 @@ func autoscalingStatus(s *observe.State, now time.Time) *v1alpha2.AutoscalingSta
 	if s.Autoscaler.Obstacle == "" {
 		a.Autoscaler = s.Autoscaler.Name
 	}
-	resource.ClampFuture(metav1.NewTime(now), a.Time)
+	intent.ClampFuture(metav1.NewTime(now), a.Time)
 	return a
 }
 
@@ -129,12 +130,12 @@ func firstAutoscalingStatus(s *observe.State, now time.Time) *v1alpha2.Autoscali
 	if s.Cluster.Status.Template != nil || len(s.Members) == 0 {
 		return a
 	}
-	a.Current = resource.RecommendationIn(s.Cluster, s.Members[0].Object)
+	a.Current = intent.RecommendationIn(s.Cluster, s.Members[0].Object)
 	if len(a.Current.Requests) > 0 {
 		a.Previous = *a.Current.DeepCopy()
 		a.Method = string(model.InPlaceOnly)
 		a.Time = &metav1.Time{Time: now}
-		a.ResourcesHash = resource.ResourcesHash(s.Cluster.Spec.Resources)
+		a.ResourcesHash = intent.ResourcesHash(s.Cluster.Spec.Resources)
 	}
 	return a
 }

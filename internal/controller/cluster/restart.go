@@ -8,21 +8,22 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // beginRestart records a container restart in the status, and then in the EtcdMember. The EtcdMember keeps its entry even if the restart
 // never happens, so that it is not planned again.
 func (r *Reconciler) beginRestart(ctx context.Context, s *observe.State, m *observe.Member) error {
 	record := &v1alpha2.ContainerRestart{
-		Member: m.Object.Name, Time: metav1.NewTime(r.Now()), PodUID: string(m.Pod.UID), RestartCount: resource.EtcdStatus(m.Pod).RestartCount,
+		Member: m.Object.Name, Time: metav1.NewTime(r.Now()), PodUID: string(m.Pod.UID), RestartCount: memberpod.EtcdStatus(m.Pod).RestartCount,
 	}
 	if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.ContainerRestart = record }); err != nil {
 		return err
 	}
-	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.RecordContainerRestart(o, r.Now()) })
+	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { intent.RecordContainerRestart(o, r.Now()) })
 }
 
 // annotatePod fails with a conflict if the Pod has changed since it was observed.

@@ -11,13 +11,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
@@ -94,7 +94,7 @@ func RunningRollouts(ctx context.Context, cached client.Reader, shard string) (s
 // RunningReplacements returns the clusters of a shard that are replacing a member, or preparing a recovery.
 func RunningReplacements(ctx context.Context, cached client.Reader, shard string) (slot.Work, error) {
 	return runningWork(ctx, cached, shard, func(st *v1alpha2.EtcdClusterStatus) time.Time {
-		if p := resource.PreparationOf(st); p.State == v1alpha2.PreparationRunning && p.Successor != nil {
+		if p := intent.PreparationOf(st); p.State == v1alpha2.PreparationRunning && p.Successor != nil {
 			return p.Successor.Since.Time
 		}
 		return replacingSince(st)

@@ -5,6 +5,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -31,7 +32,7 @@ func (r *Reconciler) deleteStartupCheck(ctx context.Context, s *observe.State, f
 func (r *Reconciler) createStartupCheck(ctx context.Context, s *observe.State, observed model.Cluster) error {
 	pod := resource.StartupCheck(s.Rollout(observed.RolloutChoice).Requested(), resource.StartupCheckIntent{
 		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs,
-		EtcdImages: resource.DesiredImages(r.EtcdImages, s.Cluster),
+		EtcdImages: intent.DesiredImages(r.EtcdImages, s.Cluster),
 	})
 	err := helperpod.Create(ctx, r.Client, pod)
 	if kube.IsRefusal(err) || apierrors.IsAlreadyExists(err) {

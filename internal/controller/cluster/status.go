@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/history"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -72,8 +74,8 @@ func buildStatus(s *observe.State, observed model.Cluster, d model.Decision, now
 	if observed.LegacyAdoption.AwaitsCertificates() {
 		return st // the members of version 0.5 of the operator cannot be queried yet, so keep the status that it wrote
 	}
-	st.Observed = resource.ObservedSpec(s.Cluster)
-	st.Requests = resource.RecordRequests(s.Cluster)
+	st.Observed = intent.ObservedSpec(s.Cluster)
+	st.Requests = intent.RecordRequests(s.Cluster)
 	clients, _ := s.Objects[model.ClientService].(*corev1.Service)
 	st.ExternalEndpoints = resource.ExternalEndpoints(s.Cluster, clients)
 	st.Selector = selectorOf(s.Cluster, observed)
@@ -140,7 +142,7 @@ func selectorOf(c *v1alpha2.EtcdCluster, observed model.Cluster) string {
 	if observed.LegacyAdoption.InProgress {
 		return c.Status.Selector
 	}
-	return resource.Selector(c)
+	return identity.Selector(c)
 }
 
 // corruptSince returns when the CORRUPT alarm was first seen. While no member responds, the previous value stays.
@@ -172,26 +174,26 @@ func currentCompaction(observed model.Cluster, before *v1alpha2.HistoryCompactio
 // correctFutureTimes replaces times in the future with the current time. A wrong clock may have written them, and
 // timeouts that start at them would last too long.
 func correctFutureTimes(st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
-	resource.ClampFuture(now, st.LastProgressTime, st.CorruptSince)
+	intent.ClampFuture(now, st.LastProgressTime, st.CorruptSince)
 	if st.Compaction != nil {
-		resource.ClampFuture(now, &st.Compaction.Time)
+		intent.ClampFuture(now, &st.Compaction.Time)
 	}
 	if st.LastHandover != nil {
-		resource.ClampFuture(now, &st.LastHandover.Time)
+		intent.ClampFuture(now, &st.LastHandover.Time)
 	}
 	for i := range st.Remedies {
-		resource.ClampFuture(now, &st.Remedies[i].Time)
+		intent.ClampFuture(now, &st.Remedies[i].Time)
 	}
 	for i := range st.Replacements {
-		resource.ClampFuture(now, &st.Replacements[i].Time)
+		intent.ClampFuture(now, &st.Replacements[i].Time)
 	}
 	for i := range st.Members {
-		resource.ClampFuture(now, st.Members[i].UnhealthySince, st.Members[i].MissedSince)
+		intent.ClampFuture(now, st.Members[i].UnhealthySince, st.Members[i].MissedSince)
 	}
 	if st.Rollout != nil && st.Rollout.Rehearsal != nil {
-		resource.ClampFuture(now, &st.Rollout.Rehearsal.Time)
+		intent.ClampFuture(now, &st.Rollout.Rehearsal.Time)
 	}
-	resource.ClampFutureConditions(now, st.Conditions)
+	intent.ClampFutureConditions(now, st.Conditions)
 }
 
 // largerQuantity returns the larger of two sizes, where nil means unknown.

@@ -13,10 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
@@ -192,8 +192,8 @@ func TestStatusKeepsTheIdentityAndVersionOfTheClusterWhileNothingIsObserved(t *t
 // A template is the settings of the members. status.template is the one that all members run with, so here a retry has succeeded.
 func TestAFailedRolloutIsClearedWhenAllMembersRunWithItsSettings(t *testing.T) {
 	c := etcdCluster(unchanged)
-	template := resource.Template(c)
-	c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: resource.TemplateHash(template)}}
+	template := intent.Template(c)
+	c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: intent.TemplateHash(template)}}
 	st := c.Status.DeepCopy()
 	if clearOutdatedFailure(c, st); st.Rollout == nil {
 		t.Fatal("the failure is cleared while the spec still asks for the same template")

@@ -8,6 +8,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -138,7 +141,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed m
 	case model.ConvertMember:
 		return r.convertMember(ctx, s, s.Find(step.Name))
 	case model.ReleaseMember:
-		return r.patchMember(ctx, s.Find(step.Name).Object, resource.RemoveLegacyFinalizer)
+		return r.patchMember(ctx, s.Find(step.Name).Object, identity.RemoveLegacyFinalizer)
 	case model.RecordMember:
 		return r.recordMember(ctx, s.Find(step.Member.Name), step)
 	case model.GrantEmptyStart:
@@ -162,30 +165,30 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed m
 	case model.ReturnClients:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.WithoutClients = nil })
 	case model.FreeClients:
-		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.RestartForClients(m, step.Times, r.Now()) })
+		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { intent.RestartForClients(m, step.Times, r.Now()) })
 	case model.KeepPod:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.ClientsFreed.Withdrawn = true })
 	case model.ExpandVolumeOf:
 		size := rollout.Target().Spec.Storage.Size
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Storage.Size = size })
 	case model.GrowVolumeOf:
-		growth := resource.Growth(step.Requested, step.Reached)
+		growth := intent.Growth(step.Requested, step.Reached)
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.VolumeGrowth = growth })
 	case model.UpdateMember:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
-			resource.UpdateForRestart(resource.TargetFor(rollout.Target(), o), o, observe.NextPeerURL(s.Cluster, m), step.ByHand)
+			intent.UpdateForRestart(intent.TargetFor(rollout.Target(), o), o, observe.NextPeerURL(s.Cluster, m), step.ByHand)
 		})
 	case model.RenewStandby:
-		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { resource.RenewStandby(rollout.Target(), o) })
+		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { intent.RenewStandby(rollout.Target(), o) })
 	case model.BeginResize:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
-			resource.BeginResize(resource.TargetFor(rollout.Target(), o), o, m.Pod)
+			memberpod.BeginResize(intent.TargetFor(rollout.Target(), o), o, m.Pod)
 		})
 	case model.AddMemory:
 		m := s.Find(step.Name)
-		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.AddMemory(s.Cluster, o, m.Pod) })
+		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { memberpod.AddMemory(s.Cluster, o, m.Pod) })
 	case model.UnmarkMemory:
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { delete(o.Annotations, v1alpha2.AnnotationKeepMemory) })
 	case model.ResizePod:
@@ -193,15 +196,15 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed m
 	case model.FinishResize:
 		return r.finishResize(ctx, s.Find(step.Name))
 	case model.UpdateLiveFields:
-		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.UpdateLive(s.Cluster, m) })
+		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { intent.UpdateLive(s.Cluster, m) })
 
 	// Restarts of containers.
 	case model.BeginRestart:
 		return r.beginRestart(ctx, s, s.Find(step.Name))
 	case model.RequestRestart:
-		return r.annotatePod(ctx, s.Find(step.Name).Pod, func(pod *corev1.Pod) { resource.RequestContainerRestart(pod, s.RestartDeadline()) })
+		return r.annotatePod(ctx, s.Find(step.Name).Pod, func(pod *corev1.Pod) { memberpod.RequestContainerRestart(pod, s.RestartDeadline()) })
 	case model.WithdrawRestart:
-		return r.annotatePod(ctx, s.Find(step.Name).Pod, resource.CancelContainerRestart)
+		return r.annotatePod(ctx, s.Find(step.Name).Pod, memberpod.CancelContainerRestart)
 	case model.EndRestart:
 		return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.ContainerRestart = nil })
 

@@ -10,11 +10,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func findPVC(pvcs []*corev1.PersistentVolumeClaim, matches func(*corev1.PersistentVolumeClaim) bool) *corev1.PersistentVolumeClaim {
@@ -24,10 +27,10 @@ func findPVC(pvcs []*corev1.PersistentVolumeClaim, matches func(*corev1.Persiste
 // adoptVolume creates a deleted EtcdMember again for its existing volume, under its old name. etcd's --initial-cluster only needs an entry
 // for the member itself, because etcd ignores the others if the member has data.
 func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, observed model.Cluster, name string) error {
-	pvc := findPVC(s.Orphans, func(c *corev1.PersistentVolumeClaim) bool { return resource.IsPVCOf(name, c) })
-	peer := resource.Peer{Name: name, URL: resource.PeerURL(name, s.Cluster.Name, s.Cluster.Namespace, false)}
+	pvc := findPVC(s.Orphans, func(c *corev1.PersistentVolumeClaim) bool { return storage.IsPVCOf(name, c) })
+	peer := identity.Peer{Name: name, URL: identity.PeerURL(name, s.Cluster.Name, s.Cluster.Namespace, false)}
 	return r.createMember(ctx, s, observed, resource.MemberIntent{
-		Ordinal: observe.Ordinal(pvc), InitialCluster: resource.InitialCluster(peer), Volume: pvc,
+		Ordinal: observe.Ordinal(pvc), InitialCluster: identity.InitialCluster(peer), Volume: pvc,
 	})
 }
 
@@ -36,12 +39,12 @@ func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, observed
 func (r *Reconciler) setAside(ctx context.Context, s *observe.State, pvc *corev1.PersistentVolumeClaim) error {
 	changed := pvc.DeepCopy()
 	reason := reasons.Orphaned
-	if recovery := resource.ActiveRecovery(s.Cluster); recovery != nil && resource.IsIrreversible(recovery) {
+	if recovery := intent.ActiveRecovery(s.Cluster); recovery != nil && intent.IsIrreversible(recovery) {
 		reason = v1alpha2.SetAsideRecovered // it may have a voter's data
 	}
-	resource.SetAside(changed, reason, r.Now())
-	if resource.IsSuccessor(pvc) {
-		resource.KeepSuccessorPVC(s.Cluster, changed, r.Now())
+	storage.SetAside(changed, reason, r.Now())
+	if identity.IsSuccessor(pvc) {
+		storage.KeepSuccessorPVC(s.Cluster, changed, r.Now())
 	}
 	changed.Annotations[v1alpha2.AnnotationClusterToken] = s.Cluster.Status.ClusterToken
 	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
@@ -53,7 +56,7 @@ func (r *Reconciler) setAside(ctx context.Context, s *observe.State, pvc *corev1
 // inheritVolume sets a volume of the previous cluster aside, after this cluster was restored from it.
 func (r *Reconciler) inheritVolume(ctx context.Context, s *observe.State, pvc *corev1.PersistentVolumeClaim) error {
 	changed := pvc.DeepCopy()
-	resource.InheritRestored(s.Cluster, changed, r.Now())
+	storage.InheritRestored(s.Cluster, changed, r.Now())
 	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
 		return fmt.Errorf("set aside volume %s: %w", pvc.Name, err)
 	}
@@ -65,14 +68,14 @@ func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step mo
 	pvc := s.FindPVC(step.Volume)
 	changed := pvc.DeepCopy()
 	for _, m := range s.Members {
-		if m.PVC == pvc && resource.IsInherited(m.Object) {
+		if m.PVC == pvc && identity.IsInherited(m.Object) {
 			resource.MarkInheritedPVC(m.Object, m.Pod, changed) // a volume of version 0.5 needs these marks to be reused without an owner
 		}
 	}
 	if s.Cluster.Status.ClusterID != "" { // and this one to be set aside, if its member is removed before it is converted
-		resource.RecordUID(changed, pvc.UID)
+		identity.RecordUID(changed, pvc.UID)
 	}
-	resource.ApplyRetention(s.Cluster, changed)
+	storage.ApplyRetention(s.Cluster, changed)
 	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
 		return fmt.Errorf("change the owner of volume %s: %w", pvc.Name, err)
 	}
@@ -94,7 +97,7 @@ func (r *Reconciler) warnRetainedVolumes(s *observe.State) {
 		return
 	}
 	start := "starts empty"
-	if resource.StartsWithData(s.Cluster) {
+	if intent.StartsWithData(s.Cluster) {
 		start = "starts from restored data"
 	}
 	r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, reasons.VolumesNotUsed, "Found",

@@ -14,6 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -92,7 +94,7 @@ func (s *connectionState) isCurrent() bool {
 // isOurs reports whether the ConfigMap belongs to this cluster, and not to a previous one of the same name or to something else. A
 // ConfigMap that a previous cluster has left behind without an owner belongs to this cluster from now on.
 func (s *connectionState) isOurs() bool {
-	return resource.ControlledBy(s.have, s.cluster.UID) || resource.IsPreviousOrphan(s.have, s.cluster.Name, s.cluster.UID)
+	return identity.ControlledBy(s.have, s.cluster.UID) || identity.IsPreviousOrphan(s.have, s.cluster.Name, s.cluster.UID)
 }
 
 // isOfPreviousCluster reports whether the ConfigMap belongs to a previous cluster of the same name. It is deleted together with that one.
@@ -115,7 +117,7 @@ func (r *Reconciler) readState(ctx context.Context, from client.Reader, key type
 	if err := from.List(ctx, &members, client.InNamespace(c.Namespace), ours); err != nil {
 		return nil, fmt.Errorf("list EtcdMembers: %w", err)
 	}
-	have, err := r.getConfigMap(ctx, from, c, resource.ConnectionName(c.Name))
+	have, err := r.getConfigMap(ctx, from, c, identity.ConnectionName(c.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -134,18 +136,18 @@ func (r *Reconciler) readState(ctx context.Context, from client.Reader, key type
 // trustedCAs returns the CAs for the ConfigMap, or "" if TLS is off. CAs that are already in the ConfigMap stay, because the certificate
 // controller updates them. A ConfigMap without CAs gets those that members are started with.
 func (r *Reconciler) trustedCAs(ctx context.Context, from client.Reader, s *connectionState) (string, error) {
-	bundle := resource.BundleOf(s.cluster, resource.ClientPlane)
-	wanted, _ := resource.WantsTLS(s.cluster, resource.ClientPlane)
+	bundle := intent.BundleOf(s.cluster, identity.ClientPlane)
+	wanted, _ := intent.WantsTLS(s.cluster, identity.ClientPlane)
 	if bundle == "" && !wanted {
 		return "", nil
 	}
-	if s.have != nil && resource.ControlledBy(s.have, s.cluster.UID) && s.have.Data[resource.ConnectionTrust] != "" {
+	if s.have != nil && identity.ControlledBy(s.have, s.cluster.UID) && s.have.Data[resource.ConnectionTrust] != "" {
 		return s.have.Data[resource.ConnectionTrust], nil
 	}
 	if bundle == "" {
 		return "", nil // the certificate controller has not published any yet
 	}
-	m, err := r.getConfigMap(ctx, from, s.cluster, resource.TrustName(s.cluster.Name, resource.ClientPlane, bundle))
+	m, err := r.getConfigMap(ctx, from, s.cluster, identity.TrustName(s.cluster.Name, identity.ClientPlane, bundle))
 	if err != nil || m == nil {
 		return "", err
 	}
@@ -154,7 +156,7 @@ func (r *Reconciler) trustedCAs(ctx context.Context, from client.Reader, s *conn
 
 // withoutClientCAs removes the CAs that only sign client certificates from the members' bundle.
 func withoutClientCAs(c *v1alpha2.EtcdCluster, text string) (string, error) {
-	clientsOnly := resource.ClientsOnlyCAs(c, resource.ClientPlane)
+	clientsOnly := intent.ClientsOnlyCAs(c, identity.ClientPlane)
 	if len(clientsOnly) == 0 {
 		return text, nil
 	}

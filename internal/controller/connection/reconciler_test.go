@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -51,7 +52,7 @@ func newWorld(t *testing.T, change func(*v1alpha2.EtcdCluster)) *world {
 func (w *world) addVoter(name string, tls *v1alpha2.EtcdMemberTLS) {
 	w.t.Helper()
 	m := &v1alpha2.EtcdMember{
-		Namespace: demo.Namespace, Name: name, Labels: resource.Labels(demo.Name, "u1", "member"),
+		Namespace: demo.Namespace, Name: name, Labels: identity.Labels(demo.Name, "u1", "member"),
 		Spec:   v1alpha2.EtcdMemberSpec{ClusterName: demo.Name, TLS: tls},
 		Status: v1alpha2.EtcdMemberStatus{IsVoter: true},
 	}
@@ -111,7 +112,7 @@ func TestEndpointsFollowTheMembers(t *testing.T) {
 	w.settle()
 	w.expectValue("endpoints", oneMember)
 	w.expectValue("service", "http://demo-client.ns.svc:2379")
-	if m := w.connection(); !resource.ControlledBy(m, "u1") || m.Labels[v1alpha2.LabelClusterUID] != "u1" {
+	if m := w.connection(); !identity.ControlledBy(m, "u1") || m.Labels[v1alpha2.LabelClusterUID] != "u1" {
 		t.Errorf("the ConfigMap belongs to %v", m.OwnerReferences)
 	}
 	w.addVoter("demo-b", nil)
@@ -161,7 +162,7 @@ func TestNameConflictIsReported(t *testing.T) {
 				Data: map[string]string{"endpoints": "theirs"},
 			}
 			if c.ownerUID != "" {
-				theirs.Labels = resource.Labels("demo", types.UID(c.ownerUID), "cluster")
+				theirs.Labels = identity.Labels("demo", types.UID(c.ownerUID), "cluster")
 				theirs.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "EtcdCluster", Name: "demo", UID: types.UID(c.ownerUID)}}
 			}
 			kubetest.Must(t, w.store.Create(t.Context(), theirs))
@@ -187,12 +188,12 @@ func TestNameConflictIsReported(t *testing.T) {
 func TestConfigMapFromABackupIsTakenOver(t *testing.T) {
 	w := newWorld(t, nil)
 	kubetest.Must(t, w.store.Create(t.Context(), &corev1.ConfigMap{
-		Namespace: "ns", Name: "demo-connection", Labels: resource.Labels("demo", "u0", "cluster"),
+		Namespace: "ns", Name: "demo-connection", Labels: identity.Labels("demo", "u0", "cluster"),
 		Data: map[string]string{"endpoints": "former", "ca.crt": "former"},
 	}))
 	w.settle()
 	w.expectValue("endpoints", oneMember)
-	if m := w.connection(); m.Data["ca.crt"] != "" || !resource.ControlledBy(m, "u1") {
+	if m := w.connection(); m.Data["ca.crt"] != "" || !identity.ControlledBy(m, "u1") {
 		t.Errorf("the ConfigMap is %+v", m)
 	}
 }
@@ -205,7 +206,7 @@ func TestCAsAreWrittenOnceAndThenLeftToTheCertificateController(t *testing.T) {
 	})
 	trust := func(hash, text string) {
 		c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "u1"}
-		kubetest.Must(t, w.store.Create(t.Context(), resource.TrustConfigMap(c, resource.ClientPlane, hash, text)))
+		kubetest.Must(t, w.store.Create(t.Context(), resource.TrustConfigMap(c, identity.ClientPlane, hash, text)))
 	}
 	trust("h1", "old")
 	trust("h2", "both") // the old CA and the next one

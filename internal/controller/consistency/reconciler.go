@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -24,7 +25,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/safety"
 	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
@@ -138,7 +138,7 @@ func (r *Reconciler) knownComparisons(c *v1alpha2.EtcdCluster, members []v1alpha
 	isPaused := ptr.Deref(c.Spec.Replicas, 1) == 0 && c.Status.ReadyMembers == 0
 	known := consistency.Comparisons{
 		Off: c.Status.ClusterID == "" || isPaused || !c.DeletionTimestamp.IsZero() ||
-			resource.IsDisabled(c) || resource.IsLearning(c),
+			intent.IsDisabled(c) || intent.IsLearning(c),
 		Period: r.comparisonPeriod(c),
 		Now:    r.Now(),
 		Last:   c.CreationTimestamp.Time,

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -34,7 +35,7 @@ func objectsOf(t *testing.T, c *v1alpha2.EtcdCluster) map[string]client.Object {
 	}
 	for _, o := range all {
 		o.SetOwnerReferences(nil)
-		resource.RecordUID(o, "original")
+		identity.RecordUID(o, "original")
 	}
 	return all
 }
@@ -61,7 +62,7 @@ func TestOnlyWhatLeadsToTheOriginalIsDeleted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := &v1alpha2.EtcdCluster{Namespace: "ns", Name: "demo", UID: "original"}
 			all := objectsOf(t, c)
-			resource.RecordUID(c, c.UID)
+			identity.RecordUID(c, c.UID)
 			c.UID = "copy"
 			test.change(c, all)
 			builder := kubetest.NewClientBuilder().WithObjects(c)

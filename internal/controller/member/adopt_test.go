@@ -6,7 +6,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // newRecreatedMember returns a world in which the EtcdMember of a voter was deleted and then created again for the existing volume.
@@ -92,7 +93,7 @@ func TestAnAdoptedMemberStartsOnItsDataWhateverFails(t *testing.T) {
 				w.removeObject(w.pod()) // as the garbage collector does
 				w.settle()
 				pod := w.pod()
-				if pod == nil || resource.HoldsGrant(pod) || resource.IsGated(pod) || !resource.StartsOn(pod, volume) || w.failure() != "" {
+				if pod == nil || memberpod.HoldsGrant(pod) || memberpod.IsGated(pod) || !memberpod.StartsOn(pod, volume) || w.failure() != "" {
 					t.Fatalf("identity restored after %d passes, fault %+v at write %d: %q, %v", restoreAt, f, n, w.failure(), w.writes.Log)
 				}
 			}
@@ -118,7 +119,7 @@ func TestAnAdoptedMemberWithoutVolumeNeverStartsEmpty(t *testing.T) {
 // orphanRunningPod changes a Pod as "kubectl delete --cascade=orphan" does.
 func orphanRunningPod(p *corev1.Pod) {
 	p.OwnerReferences = nil
-	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.EtcdContainer, State: running}}
+	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: memberpod.EtcdContainer, State: running}}
 }
 
 // TestAnOrphanedPodIsAdopted checks that a member becomes the owner of a running Pod without one, if it would create the same Pod. The
@@ -133,7 +134,7 @@ func TestAnOrphanedPodIsAdopted(t *testing.T) {
 			w.writes = f
 			w.restoreIdentity()
 			w.settle()
-			if pod := w.pod(); pod == nil || pod.UID != running || !resource.ControlledBy(pod, w.member().UID) || w.failure() != "" {
+			if pod := w.pod(); pod == nil || pod.UID != running || !identity.ControlledBy(pod, w.member().UID) || w.failure() != "" {
 				t.Fatalf("fault %+v at write %d: %q, %v", f, n, w.failure(), w.writes.Log)
 			}
 			edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Start++ })

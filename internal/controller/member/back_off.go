@@ -9,8 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // readBackOff describes a container in CrashLoopBackOff after a failure of the volume or the backup store. The planner may recreate the
@@ -22,7 +22,7 @@ func (s *memberState) readBackOff(now time.Time) (b provision.BackOff) {
 	for _, c := range slices.Concat(s.pod.Status.InitContainerStatuses, s.pod.Status.ContainerStatuses) {
 		repair := s.repairOf(containerFailure(c))
 		end := lastTermination(c)
-		if repair == provision.NoRepair || end == nil || c.State.Running != nil || !resource.IsOwnContainer(c.Name) {
+		if repair == provision.NoRepair || end == nil || c.State.Running != nil || !memberpod.IsOwnContainer(c.Name) {
 			continue
 		}
 		b.Awaits = repair
@@ -40,7 +40,7 @@ func (s *memberState) repairOf(f *finding) provision.Repair {
 	case f == nil:
 	case f.Reason == v1alpha2.FailureDiskFull, f.Reason == v1alpha2.FailureDataUnreadable:
 		return provision.VolumeRepair
-	case f.isStoreFailure && resource.AwaitsSnapshot(s.pod):
+	case f.isStoreFailure && memberpod.AwaitsSnapshot(s.pod):
 		return provision.StoreRepair
 	}
 	return provision.NoRepair

@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // newTLSMember returns a world whose member has a certificate for clients.
@@ -21,7 +21,7 @@ func newTLSMember(t *testing.T) *world {
 // certificate returns the Secret with the member's certificate for clients, annotated with this serial number.
 func (w *world) certificate(serial string) *corev1.Secret {
 	return &corev1.Secret{
-		Namespace: w.key.Namespace, Name: resource.LeafName(w.key.Name, resource.ClientPlane),
+		Namespace: w.key.Namespace, Name: identity.LeafName(w.key.Name, identity.ClientPlane),
 		Annotations: map[string]string{v1alpha2.AnnotationCertificate: serial}}
 }
 

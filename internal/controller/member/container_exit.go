@@ -12,8 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/permission"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 // exited at the operator's request.
 func exitFailure(c corev1.ContainerStatus) *finding {
 	last, previous, restarts := lastExits(c)
-	if last == nil || resource.IsRequestedExit(last) {
+	if last == nil || memberpod.IsRequestedExit(last) {
 		return nil
 	}
 	reason, message := classifyExit(c.Name, last)
@@ -41,7 +41,7 @@ func exitFailure(c corev1.ContainerStatus) *finding {
 		EmptyVolumeUID: emptyVolume(last)}
 	if previous != nil {
 		previousReason, _ := classifyExit(c.Name, previous)
-		f.previousDiffers = previousReason != reason || resource.IsRequestedExit(previous)
+		f.previousDiffers = previousReason != reason || memberpod.IsRequestedExit(previous)
 		if !f.previousDiffers {
 			f.Times++
 		}
@@ -65,7 +65,7 @@ func lastExits(c corev1.ContainerStatus) (last, previous *corev1.ContainerStateT
 	if c.State.Running != nil {
 		restarts--
 	}
-	if last != nil && last.ExitCode == 0 && c.Name != resource.EtcdContainer {
+	if last != nil && last.ExitCode == 0 && c.Name != memberpod.EtcdContainer {
 		return nil, nil, 0
 	}
 	return last, previous, restarts

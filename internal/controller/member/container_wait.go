@@ -8,8 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // usualWaits are the kubelet's reasons for a waiting container that are no failure by themselves: the container is about to start, or
@@ -61,7 +61,7 @@ func (f *finding) keepPullProblem(before *v1alpha2.MemberFailure) {
 // etcd and its data.
 func sidecarFailure(all []corev1.ContainerStatus) *finding {
 	for _, c := range all {
-		if c.Ready || resource.IsOwnContainer(c.Name) {
+		if c.Ready || memberpod.IsOwnContainer(c.Name) {
 			continue
 		}
 		_, why := waitingFailure(c)

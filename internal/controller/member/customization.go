@@ -6,15 +6,17 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // nextPod returns the Pod to create. Without the admission policy, users can write an EtcdMember, so its custom image, flags and
 // variables need the same permission as in an EtcdCluster.
-func (r *Reconciler) nextPod(s *memberState, grant resource.Grant) *corev1.Pod {
+func (r *Reconciler) nextPod(s *memberState, grant memberpod.Grant) *corev1.Pod {
 	m := s.member.DeepCopy()
-	if reason, _ := resource.CustomizationObstacle(s.cluster, m.Spec.Customization, r.AllowCustomization); reason != "" {
-		m.Spec.Customization = resource.RecordedCustomization(s.cluster)
+	if reason, _ := intent.CustomizationObstacle(s.cluster, m.Spec.Customization, r.AllowCustomization); reason != "" {
+		m.Spec.Customization = intent.RecordedCustomization(s.cluster)
 	}
 	return resource.Pod(m, r.podIntent(s, grant))
 }

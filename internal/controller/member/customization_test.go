@@ -6,6 +6,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -41,16 +43,16 @@ func TestACrashUnderANewImageIsNoEvidenceAgainstTheData(t *testing.T) {
 		{42, `{"reason":"DataLost"}`, v1alpha2.FailureDataLost, v1alpha2.FailureDataLost},
 	} {
 		c := &v1alpha2.EtcdCluster{}
-		before := resource.Template(c)
+		before := intent.Template(c)
 		s := &memberState{cluster: c, member: resource.Member(c, resource.MemberIntent{})} // rolled back already, unlike its Pod
 		c.Spec.ImageRepository = "own"
 		s.pod = resource.Pod(resource.Member(c, resource.MemberIntent{}), resource.PodIntent{})
 		resource.RefreshPod(resource.Pod(s.member, resource.PodIntent{}), s.pod)
 		s.pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
-			Name: resource.EtcdContainer, RestartCount: 5,
+			Name: memberpod.EtcdContainer, RestartCount: 5,
 			State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: tc.code, Message: tc.log}},
 		}}
-		for recorded, want := range map[*v1alpha2.MemberTemplate]string{&before: tc.unproven, new(resource.Template(c)): tc.proven} {
+		for recorded, want := range map[*v1alpha2.MemberTemplate]string{&before: tc.unproven, new(intent.Template(c)): tc.proven} {
 			c.Status.Template = recorded
 			if got := s.findFailure(provision.Decision{}); got == nil || got.Reason != want {
 				t.Errorf("%q with the recorded image %q: got %+v, want %s", tc.log, recorded.ImageRepository, got, want)

@@ -9,10 +9,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/plan/safety"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // findFailure returns why the member cannot serve, nil if nothing is wrong. The same failure always has the same
@@ -85,7 +86,7 @@ func (s *memberState) mergeFailure(found *finding, now metav1.Time) *v1alpha2.Me
 	found.keepPullProblem(before)
 	found.Since = before.Since.DeepCopy()
 	if !now.IsZero() {
-		resource.ClampFuture(now, found.Since)
+		intent.ClampFuture(now, found.Since)
 	}
 	if found.Times == 0 || found.previousDiffers {
 		return &found.MemberFailure
@@ -122,11 +123,11 @@ func podFailure(pod *corev1.Pod) *finding {
 	}
 	all := slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses)
 	for _, c := range all {
-		if f := containerFailure(c); f != nil && resource.IsOwnContainer(c.Name) {
-			if f.Reason == v1alpha2.FailureCrashing && resource.Crashes(pod, c) < crashLoopRestarts {
+		if f := containerFailure(c); f != nil && memberpod.IsOwnContainer(c.Name) {
+			if f.Reason == v1alpha2.FailureCrashing && memberpod.Crashes(pod, c) < crashLoopRestarts {
 				continue
 			}
-			if f.Reason == v1alpha2.FailureCrashing && resource.HidesFailures(pod) {
+			if f.Reason == v1alpha2.FailureCrashing && memberpod.HidesFailures(pod) {
 				f.Times = 0 // this Pod does not show the cause, which may be a full volume: do not replace the member for it
 			}
 			return f
@@ -175,7 +176,7 @@ var minimumStorage = apiresource.MustParse("192Mi")
 
 // configurationHint returns advice for a failure that may come from the configuration of the member.
 func (s *memberState) configurationHint(reason string) string {
-	size := resource.UsableSize(s.member)
+	size := intent.UsableSize(s.member)
 	switch {
 	case reason == v1alpha2.FailureDiskFull && size.Cmp(minimumStorage) < 0:
 		return fmt.Sprintf(" (etcd allocates two WAL files of 64 MB each before it writes data: spec.storage.size is %s and "+

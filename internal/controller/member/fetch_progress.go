@@ -6,15 +6,15 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // isFetching reports whether the Pod is fetching the snapshot now.
 func (s *memberState) isFetching() bool {
 	return s.isRestoring() && s.ownsPod() && s.pod.DeletionTimestamp.IsZero() &&
-		kube.ResultOf(s.pod, resource.FetchContainer).State == kube.Running
+		kube.ResultOf(s.pod, memberpod.FetchContainer).State == kube.Running
 }
 
 // updateFetchProgress records the progress of the restore that the member starts with. No watch reports progress, so the planner requests
@@ -25,7 +25,7 @@ func (r *Reconciler) updateFetchProgress(ctx context.Context, s *memberState) {
 		s.fetchProgress = "following the archive until the standby is promoted"
 	case s.isFetching():
 		s.fetchProgress = r.describeFetch(ctx, s)
-	case s.isRestoring() && s.ownsPod() && resource.Restores(s.pod) && isEtcdRunning(s.pod):
+	case s.isRestoring() && s.ownsPod() && memberpod.Restores(s.pod) && isEtcdRunning(s.pod):
 		s.fetchProgress = "restoring the data from the snapshot and starting etcd"
 	}
 }

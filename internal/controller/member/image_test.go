@@ -7,7 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 func TestANewPodGetsTheCustomTheCheckedOrTheListedImage(t *testing.T) {
@@ -46,7 +46,7 @@ func TestAChangedListReachesOnlyPodsThatFailToStart(t *testing.T) {
 		w.settle()
 		before := w.pod()
 		edit(w, before, func(p *corev1.Pod) {
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.EtcdContainer, State: tc.state}}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: memberpod.EtcdContainer, State: tc.state}}
 		})
 		w.r.EtcdImages = etcdversion.Images{"3.6.16": second}
 		w.settle()
@@ -77,7 +77,7 @@ func TestAFailingPodEndsWithTheCheckedImageUnlessTheListedOneMayWork(t *testing.
 		w.settle()
 		first := w.pod().Spec.Containers[0].Image
 		edit(w, w.pod(), func(p *corev1.Pod) {
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.EtcdContainer, State: waitingFor("ErrImagePull", "")}}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: memberpod.EtcdContainer, State: waitingFor("ErrImagePull", "")}}
 		})
 		w.settle()
 		if end := w.pod().Spec.Containers[0].Image; first != tc.first || end != tc.end {

@@ -9,7 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // newInheritedWorld returns a world with an inherited member: version 0.5 of the operator created its Pod and its PVC. This operator
@@ -32,7 +34,7 @@ func newInheritedWorld(t *testing.T, medium v1alpha2.StorageMedium) *world {
 	if medium != v1alpha2.StorageMediumMemory {
 		c := &v1alpha2.EtcdCluster{}
 		w.get(c, "db")
-		resource.SharePVC(c, pvc)
+		storage.SharePVC(c, pvc)
 		data.VolumeSource = corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: pvc.Name}}
 		if err := w.api.Create(t.Context(), pvc); err != nil {
 			t.Fatal(err)
@@ -78,7 +80,7 @@ func TestInheritedObjectsOnlyGetLabels(t *testing.T) {
 			if labels["app.kubernetes.io/component"] != "member" || labels["team"] != "storage" || labels[v1alpha2.LabelMember] != w.key.Name {
 				t.Errorf("%q: %T has the labels %v", medium, o, labels)
 			}
-			if !resource.ControlledBy(o, w.member().UID) {
+			if !identity.ControlledBy(o, w.member().UID) {
 				t.Errorf("%q: %T has the owners %v", medium, o, o.GetOwnerReferences())
 			}
 		}
@@ -105,7 +107,7 @@ func TestADeletedInheritedPodIsReplacedUnlessItsDataWasInMemory(t *testing.T) {
 func (w *world) wantNextPod() {
 	w.t.Helper()
 	pod := w.pod()
-	if pod == nil || resource.IsInheritedPod(pod) {
+	if pod == nil || memberpod.IsInheritedPod(pod) {
 		w.t.Fatalf("the member has no new Pod: %+v", pod)
 	}
 	for _, arg := range []string{"--grant=adopted", "--data-dir=/var/lib/etcd", "--volume=" + string(w.pvc().UID)} {
@@ -132,7 +134,7 @@ func TestACrashingInheritedPodIsReplacedUnlessItsDataIsInMemory(t *testing.T) {
 	w.settle()
 	edit(w, w.pod(), func(p *corev1.Pod) { p.Status = status(backOff, exited(1, ""), 9) })
 	w.settle()
-	if pod := w.pod(); pod == nil || !resource.IsInheritedPod(pod) || w.member().Status.Failure.Times == 0 {
+	if pod := w.pod(); pod == nil || !memberpod.IsInheritedPod(pod) || w.member().Status.Failure.Times == 0 {
 		t.Errorf("with data in memory, the Pod must stay and the exit must count: %+v", w.member().Status.Failure)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // restartOnDisk lets etcd start on n1, and then deletes its Pod.
@@ -14,7 +14,7 @@ func restartOnDisk(t *testing.T, disk *corev1.VolumeNodeAffinity, meanwhile func
 	t.Helper()
 	w := newScheduledMember(t, disk, nil)
 	edit(w, w.pod(), func(p *corev1.Pod) {
-		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.EtcdContainer, Started: new(true)}}
+		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: memberpod.EtcdContainer, Started: new(true)}}
 	})
 	w.settle()
 	meanwhile(w)

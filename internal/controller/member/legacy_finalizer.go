@@ -8,9 +8,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
@@ -25,7 +26,7 @@ func (r *Reconciler) removeLegacyFinalizer(ctx context.Context, key types.Namesp
 	if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	if !resource.HasPendingLegacyFinalizer(s.member) {
+	if !identity.HasPendingLegacyFinalizer(s.member) {
 		return reconcile.Result{}, nil
 	}
 	if !s.mayRemoveFinalizer() {
@@ -38,7 +39,7 @@ func (r *Reconciler) removeLegacyFinalizer(ctx context.Context, key types.Namesp
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	before := s.member.DeepCopy()
-	resource.RemoveLegacyFinalizer(s.member)
+	identity.RemoveLegacyFinalizer(s.member)
 	if err := client.IgnoreNotFound(kube.Patch(ctx, r.Client, before, s.member)); err != nil {
 		return reconcile.Result{}, fmt.Errorf("remove the finalizer from EtcdMember %s: %w", s.member.Name, err)
 	}
@@ -48,5 +49,5 @@ func (r *Reconciler) removeLegacyFinalizer(ctx context.Context, key types.Namesp
 // mayRemoveFinalizer reports whether a deleted member may lose the finalizer now. It may if its cluster is deleted too. Otherwise this
 // operator must have created or adopted the member, and the member must not be waiting for its removal from etcd.
 func (s *memberState) mayRemoveFinalizer() bool {
-	return s.isClusterGone() || (!resource.IsInherited(s.member) && !resource.AwaitsRemoval(s.member))
+	return s.isClusterGone() || (!identity.IsInherited(s.member) && !intent.AwaitsRemoval(s.member))
 }

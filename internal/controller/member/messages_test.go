@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // reportFailedMount lets the operator find one Event: that of the kubelet about this Pod.
@@ -56,7 +56,7 @@ func TestAFailureThatALongLogCausesNamesItsOption(t *testing.T) {
 	} {
 		w := newScheduledMember(t, nil, nil)
 		edit(w, w.pod(), func(p *corev1.Pod) {
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.EtcdContainer, State: corev1.ContainerState{Terminated: &end}}}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: memberpod.EtcdContainer, State: corev1.ContainerState{Terminated: &end}}}
 		})
 		w.settle()
 		if f := w.member().Status.Failure; f == nil || !strings.Contains(f.Message, option) {

@@ -17,8 +17,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // nodeState is what Kubernetes knows about a node. The zero value is a node that is up or unknown.
@@ -157,7 +158,7 @@ func (s *memberState) stateOf(node *corev1.Node) nodeState {
 // waitsForNode reports whether a member without a scheduled Pod may be waiting for a node that never returns. A recorded failure
 // NodeLost counts too, so that it does not disappear while the next Pod is being created.
 func (s *memberState) waitsForNode() bool {
-	if s.pod != nil && (resource.IsGated(s.pod) || !s.pod.DeletionTimestamp.IsZero()) {
+	if s.pod != nil && (memberpod.IsGated(s.pod) || !s.pod.DeletionTimestamp.IsZero()) {
 		return false
 	}
 	before := s.member.Status.Failure
@@ -218,7 +219,7 @@ func (s *memberState) isVolumeOff(reaches func(nodeState) bool, now time.Time) b
 func (s *memberState) hasGracePeriodPassed(now time.Time) bool {
 	f := s.member.Status.Failure
 	return s.cluster != nil && f != nil && f.Reason == v1alpha2.FailureNodeLost && f.Since != nil &&
-		now.Sub(f.Since.Time) >= resource.NodeLossGracePeriod(s.cluster)
+		now.Sub(f.Since.Time) >= intent.NodeLossGracePeriod(s.cluster)
 }
 
 // cordonedNode looks at the nodes that are up and can reach the volume. If all of them are cordoned, it returns the name of the first.
@@ -317,6 +318,6 @@ func matchesRequirements(wanted []corev1.NodeSelectorRequirement, have labels.Se
 }
 
 func isDeclaredOff(c *v1alpha2.EtcdCluster, node string) bool {
-	nodesOff, _ := resource.RecoveryConfirmation(c)
+	nodesOff, _ := intent.RecoveryConfirmation(c)
 	return slices.Contains(nodesOff, node) && c.Status.Recovery.Phase != v1alpha2.RecoveryChecking // Checking must not stop members
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 func node(name string, ready bool, taints ...string) *corev1.Node {
@@ -391,7 +391,7 @@ func TestAPVCInPhaseLostIsALostVolume(t *testing.T) {
 	w.settle()
 	edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) { c.Status.Phase = corev1.ClaimLost })
 	w.settle()
-	if w.failure() != v1alpha2.FailureVolumeLost || !resource.HoldsGrant(w.pod()) {
+	if w.failure() != v1alpha2.FailureVolumeLost || !memberpod.HoldsGrant(w.pod()) {
 		t.Errorf("got %q", w.failure())
 	}
 }

@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func TestWaitOfAPodIsExplainedByItsNewestEvent(t *testing.T) {
@@ -82,7 +82,7 @@ func newFullMember(t *testing.T) *world {
 	})
 	edit(w, w.pod(), func(p *corev1.Pod) {
 		end := &corev1.ContainerStateTerminated{ExitCode: 1, Message: "panic: no space left on device", FinishedAt: metav1.NewTime(w.now)}
-		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.EtcdContainer, State: corev1.ContainerState{Terminated: end}}}
+		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: memberpod.EtcdContainer, State: corev1.ContainerState{Terminated: end}}}
 	})
 	return w
 }
@@ -128,7 +128,7 @@ func TestARestoreDoesNotWaitForTheBackOffWhenItsStoreFailed(t *testing.T) {
 			}
 		})
 		w.now = w.now.Add(provision.MaxBackOff)
-		if writes := w.settle(); (w.pod().UID != first) != c.retried || !resource.Restores(w.pod()) {
+		if writes := w.settle(); (w.pod().UID != first) != c.retried || !memberpod.Restores(w.pod()) {
 			t.Errorf("%+v: wrote %v", c, writes)
 		}
 	}

@@ -17,9 +17,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
@@ -81,7 +82,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	if resource.IsInherited(s.member) || (resource.HasPendingLegacyFinalizer(s.member) && s.mayRemoveFinalizer()) {
+	if identity.IsInherited(s.member) || (identity.HasPendingLegacyFinalizer(s.member) && s.mayRemoveFinalizer()) {
 		return r.removeLegacyFinalizer(ctx, req.NamespacedName)
 	}
 	next, stepErr := r.takeStep(ctx, s, next)
@@ -132,7 +133,7 @@ func (r *Reconciler) takeStep(ctx context.Context, s *memberState, next provisio
 // server.
 func (r *Reconciler) decideConfirmed(ctx context.Context, req reconcile.Request) (*memberState, provision.Decision, error) {
 	s, next, err := r.decide(ctx, r.Client, req)
-	if err != nil || resource.IsInherited(s.member) {
+	if err != nil || identity.IsInherited(s.member) {
 		return s, next, err
 	}
 	if next.Step == provision.Nothing && !s.involvesFailure(next) {
@@ -171,7 +172,7 @@ func (s *memberState) requeueAfter(next provision.Decision) time.Duration {
 	switch {
 	case next.RequeueAfter != 0:
 		return next.RequeueAfter
-	case s.podRefusal != "" || s.placement.state == nodeGone || s.placement.awaitsZone() || resource.AwaitsRemoval(s.member):
+	case s.podRefusal != "" || s.placement.state == nodeGone || s.placement.awaitsZone() || intent.AwaitsRemoval(s.member):
 		return requeue.MaxDelay / 2
 	case s.isPending(), s.backOff.Awaits != provision.NoRepair:
 		return pendingInterval

@@ -17,7 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/event"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 func inMemory(c *v1alpha2.EtcdCluster) { c.Spec.Storage.Medium = v1alpha2.StorageMediumMemory }
@@ -37,7 +38,7 @@ func TestTheGrantIsRecordedAsUsedBeforeThePodLosesItsSchedulingGate(t *testing.T
 	w := newWorld(t, nil)
 	w.wantWrites(firstStart)
 	m, pod := w.member(), w.pod()
-	if resource.IsGated(pod) || !resource.HoldsGrant(pod) || !resource.StartsOn(pod, w.pvc().UID) {
+	if memberpod.IsGated(pod) || !memberpod.HoldsGrant(pod) || !memberpod.StartsOn(pod, w.pvc().UID) {
 		t.Errorf("the Pod is not released to start on its volume: %+v", pod.Spec)
 	}
 	want := v1alpha2.StartGrant{State: v1alpha2.GrantUsed, PodUID: string(pod.UID), VolumeUID: string(w.pvc().UID)}
@@ -58,7 +59,7 @@ func TestAFirstStartSurvivesAFaultAtEveryWrite(t *testing.T) {
 				w.writes = f
 				w.settle()
 				pod := w.pod()
-				if pod == nil || resource.IsGated(pod) || w.failure() != "" {
+				if pod == nil || memberpod.IsGated(pod) || w.failure() != "" {
 					t.Errorf("fault %+v at write %d: no start: %v", f, n, w.writes.Log)
 				}
 			}
@@ -71,7 +72,7 @@ func TestADeletedPodIsCreatedAgainWithoutAGrant(t *testing.T) {
 	w.settle()
 	w.removeObject(w.pod())
 	w.settle()
-	if pod := w.pod(); pod == nil || resource.HoldsGrant(pod) || resource.IsGated(pod) {
+	if pod := w.pod(); pod == nil || memberpod.HoldsGrant(pod) || memberpod.IsGated(pod) {
 		t.Errorf("got %+v", pod)
 	}
 }
@@ -114,7 +115,7 @@ func TestTheNextPodGetsTheGrantOnlyIfEtcdProvablyNeverStarted(t *testing.T) {
 			w.r.neverStarted.record(pod)
 			w.grantedPods = map[types.UID]bool{}
 			w.settle()
-			if got := resource.HoldsGrant(w.pod()); got != tt.granted {
+			if got := memberpod.HoldsGrant(w.pod()); got != tt.granted {
 				t.Errorf("the next Pod holds a grant: %v", got)
 			}
 		})
@@ -127,7 +128,7 @@ func TestTheNextPodGetsTheGrantOnlyIfEtcdProvablyNeverStarted(t *testing.T) {
 	w.r.neverStarted.record(pod)
 	w.restartOperator()
 	w.settle()
-	if resource.HoldsGrant(w.pod()) {
+	if memberpod.HoldsGrant(w.pod()) {
 		t.Error("a restarted operator counts a grant as unused without proof")
 	}
 }
@@ -136,7 +137,7 @@ func TestTheNextPodGetsTheGrantOnlyIfEtcdProvablyNeverStarted(t *testing.T) {
 // container as terminated if it never existed.
 func setFinalStatus(p *corev1.Pod, container string) {
 	p.DeletionTimestamp, p.Spec.NodeName, p.Status.Phase = new(metav1.Now()), "node1", corev1.PodFailed
-	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.EtcdContainer, ContainerID: container, State: terminated(137)}}
+	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: memberpod.EtcdContainer, ContainerID: container, State: terminated(137)}}
 }
 
 func TestThePodHandlerRecordsPodsAndEnqueuesMembers(t *testing.T) {
@@ -207,7 +208,7 @@ func TestAPausedMemberKeepsItsVolumeAndStartsOnItAgain(t *testing.T) {
 	w.wantWrites([]string{"delete a", "status"})
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Dormant = false })
 	w.wantWrites([]string{"create a", "patch a", "status"})
-	if w.pvc().UID != volume || resource.HoldsGrant(w.pod()) || !resource.StartsOn(w.pod(), volume) {
+	if w.pvc().UID != volume || memberpod.HoldsGrant(w.pod()) || !memberpod.StartsOn(w.pod(), volume) {
 		t.Error("the member does not start on its previous data")
 	}
 }
@@ -272,7 +273,7 @@ func TestCachedStateIsConfirmedBeforeEachStep(t *testing.T) {
 
 	w = newWorld(t, nil)
 	w.settle()
-	w.r.Client = clientWithout(w, resource.PVCName(w.key.Name))
+	w.r.Client = clientWithout(w, identity.PVCName(w.key.Name))
 	w.wantWrites(nil)
 	if w.failure() != "" {
 		t.Error("a volume that only the cache misses counts as missing")
@@ -285,7 +286,7 @@ func TestObjectsOfOthersAreLeftAlone(t *testing.T) {
 		meta := metav1.ObjectMeta{Namespace: w.key.Namespace, Name: w.key.Name}
 		var o client.Object = &corev1.Pod{ObjectMeta: meta}
 		if name == "data-a" {
-			meta.Name = resource.PVCName(w.key.Name)
+			meta.Name = identity.PVCName(w.key.Name)
 			o = &corev1.PersistentVolumeClaim{ObjectMeta: meta}
 		}
 		if err := w.api.Create(t.Context(), o); err != nil {

@@ -14,7 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/plan/safety"
@@ -31,7 +33,7 @@ func (r *Reconciler) restartPod(ctx context.Context, s *memberState, next provis
 	if err := r.dryRunNextPod(ctx, s); err != nil || s.podRefusal != "" {
 		return err
 	}
-	clusterUID := resource.ClusterUID(s.member)
+	clusterUID := identity.ClusterUID(s.member)
 	if _, busy := r.restarting.LoadOrStore(clusterUID, nil); busy { // two checks at the same time would both find the other member healthy
 		s.deletionObstacle = "not restarting the Pod: another member is being restarted"
 		return nil
@@ -117,7 +119,7 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *memberState) (model.
 // dryRunNextPod checks with a dry run whether Kubernetes would accept the next Pod, and records a rejection in s.podRefusal. It uses
 // another name, because the current Pod still exists.
 func (r *Reconciler) dryRunNextPod(ctx context.Context, s *memberState) error {
-	pod := r.nextPod(s, resource.GrantNone)
+	pod := r.nextPod(s, memberpod.GrantNone)
 	pod.Name += "-next"
 	err := r.Client.Create(ctx, pod, client.DryRunAll)
 	if kube.IsRefusal(err) && !kube.FitsInPlaceOf(s.pod, kube.Message(err)) {

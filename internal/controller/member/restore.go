@@ -10,21 +10,24 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // isRestoring reports whether the member gets its initial data from a snapshot. Once the cluster has bootstrapped, no member restores any
 // more.
 func (s *memberState) isRestoring() bool {
-	return s.cluster != nil && s.cluster.Status.ClusterID == "" && resource.NeedsRestore(s.member)
+	return s.cluster != nil && s.cluster.Status.ClusterID == "" && intent.NeedsRestore(s.member)
 }
 
 // mayServe reports whether the cluster exists and is not a standby that still waits for its promotion.
-func (s *memberState) mayServe() bool { return s.cluster != nil && !resource.IsStandby(s.cluster) }
+func (s *memberState) mayServe() bool { return s.cluster != nil && !intent.IsStandby(s.cluster) }
 
 func (s *memberState) replacesRoot() bool {
-	return s.cluster != nil && resource.OverwriteOf(s.cluster) != ""
+	return s.cluster != nil && intent.OverwriteOf(s.cluster) != ""
 }
 
 // readFetchInputs records in s.missingSource which objects and keys for fetching the snapshot are missing. It reads from the API server,
@@ -58,17 +61,17 @@ func (s *memberState) checkCredentials(secret *corev1.Secret) {
 // shouldRefetch reports whether the fetch failed and the credentials have changed since. A new Pod then retries at
 // once, while the kubelet would wait for minutes.
 func (s *memberState) shouldRefetch() bool {
-	return s.isRestoring() && s.ownsPod() && resource.Restores(s.pod) && resource.AwaitsSnapshot(s.pod) && len(s.missingSource) == 0 &&
-		podFailure(s.pod) != nil && resource.StoreAccess(s.pod) != strings.Join(s.credentialVersions, ",")
+	return s.isRestoring() && s.ownsPod() && memberpod.Restores(s.pod) && memberpod.AwaitsSnapshot(s.pod) && len(s.missingSource) == 0 &&
+		podFailure(s.pod) != nil && memberpod.StoreAccess(s.pod) != strings.Join(s.credentialVersions, ",")
 }
 
 // neverRan reports whether the Pod that used the grant (the permission to start once on an empty volume) still exists, and ended
 // before etcd started in it.
 func (s *memberState) neverRan() bool {
-	return s.ownsPod() && string(s.pod.UID) == s.member.Status.Grant.PodUID && resource.NeverRan(s.pod)
+	return s.ownsPod() && string(s.pod.UID) == s.member.Status.Grant.PodUID && memberpod.NeverRan(s.pod)
 }
 
-func isFetchContainer(c corev1.ContainerStatus) bool { return c.Name == resource.FetchContainer }
+func isFetchContainer(c corev1.ContainerStatus) bool { return c.Name == memberpod.FetchContainer }
 
 // fetchFailure returns why fetching the snapshot failed, nil if it has not failed so far. The failure stays while the
 // fetch is retried.
@@ -122,6 +125,6 @@ var fetchHints = map[task.Reason]string{
 	task.KeyMissing:       "; add the key to keys.txt in the Secret of encryptionSecretRef, or create the cluster again if it names none",
 	task.ChecksumMissing:  "; add the checksum as docs/operations/backup.md describes, and the fetch is retried",
 	task.SnapshotTooNew:   "; set spec.version to the minor version of the snapshot or a newer one",
-	task.ScratchFull:      "; raise storage.size if the path begins with " + resource.DataRoot + ", or else free space on the node",
+	task.ScratchFull:      "; raise storage.size if the path begins with " + storage.DataRoot + ", or else free space on the node",
 	task.PointUnavailable: "; no data was written; for another restore target, create the cluster again",
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -73,11 +74,11 @@ func (w *world) changeCredentials() {
 func (w *world) setFetchExit(code int32, message string) {
 	edit(w, w.pod(), func(pod *corev1.Pod) {
 		pod.Status.InitContainerStatuses = []corev1.ContainerStatus{{
-			Name: resource.FetchContainer, State: terminated(code),
+			Name: memberpod.FetchContainer, State: terminated(code),
 		}}
 		pod.Status.InitContainerStatuses[0].State.Terminated.Message = message
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
-			Name: resource.EtcdContainer, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "PodInitializing"}},
+			Name: memberpod.EtcdContainer, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "PodInitializing"}},
 		}}
 	})
 }
@@ -102,7 +103,7 @@ func TestARestoringMemberWaitsForTheCredentialsOfItsSnapshot(t *testing.T) {
 	w.removeObject(w.secret())
 	w.createAsUser(credentials(w, resource.S3AccessKey, resource.S3SecretKey))
 	w.settle()
-	if w.pod() == nil || !resource.Restores(w.pod()) || w.failure() != "" {
+	if w.pod() == nil || !memberpod.Restores(w.pod()) || w.failure() != "" {
 		t.Errorf("failure %q, Pod %v", w.failure(), w.pod())
 	}
 }
@@ -112,12 +113,12 @@ func TestARestoringMemberWaitsForTheCredentialsOfItsSnapshot(t *testing.T) {
 func TestNoPodOfARestoringMemberStartsEmpty(t *testing.T) {
 	w := newRestoringMember(t, nil)
 	w.settle()
-	if pod := w.pod(); !resource.HoldsGrant(pod) || !resource.Restores(pod) {
+	if pod := w.pod(); !memberpod.HoldsGrant(pod) || !memberpod.Restores(pod) {
 		t.Fatalf("the first Pod: %v", pod.Spec.Containers[0].Args)
 	}
 	w.removeObject(w.pod())
 	w.settle()
-	if pod := w.pod(); resource.HoldsGrant(pod) || !resource.Restores(pod) {
+	if pod := w.pod(); memberpod.HoldsGrant(pod) || !memberpod.Restores(pod) {
 		t.Errorf("the next Pod: %v", pod.Spec.Containers[0].Args)
 	}
 }
@@ -132,7 +133,7 @@ func TestNothingIsRestoredOnceTheClusterHasFormed(t *testing.T) {
 	w.removeObject(w.pod())
 	w.settle()
 	pod := w.pod()
-	if pod == nil || resource.Restores(pod) || len(pod.Spec.InitContainers) != 1 {
+	if pod == nil || memberpod.Restores(pod) || len(pod.Spec.InitContainers) != 1 {
 		t.Errorf("failure %q, Pod %v", w.failure(), pod)
 	}
 }
@@ -158,7 +159,7 @@ func TestAFailedFetchIsReportedAndRetriedWithNewCredentials(t *testing.T) {
 		w.r.neverStarted.record(final) // the final status from the kubelet
 		w.grantedPods = map[types.UID]bool{}
 		w.settle()
-		if next := w.pod(); next == nil || next.UID == first.UID || !resource.Restores(next) || w.failure() != "" {
+		if next := w.pod(); next == nil || next.UID == first.UID || !memberpod.Restores(next) || w.failure() != "" {
 			t.Errorf("medium %q: failure %q, Pod %v, wrote %v", medium, w.failure(), next, w.writes.Log)
 		}
 	}
@@ -169,7 +170,7 @@ func TestAdviceForAnUnreadableSnapshotOnAVolumeDoesNotMentionASecret(t *testing.
 	s := &memberState{member: &v1alpha2.EtcdMember{}}
 	s.member.Spec.Restore = &v1alpha2.MemberRestore{Source: onVolume}
 	s.pod = &corev1.Pod{Status: corev1.PodStatus{InitContainerStatuses: []corev1.ContainerStatus{{
-		Name: resource.FetchContainer, State: terminated(1),
+		Name: memberpod.FetchContainer, State: terminated(1),
 	}}}}
 	s.pod.Status.InitContainerStatuses[0].State.Terminated.Message = accessDeniedReport
 	f := s.findFailure(provision.Decision{})
@@ -269,7 +270,7 @@ func TestTheCauseOfAFailedFetchIsReported(t *testing.T) {
 		"a fetch that ends without a report":  {terminated(137), none, failed, "Interrupted"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := containerFailure(corev1.ContainerStatus{Name: resource.FetchContainer, State: tc.now, LastTerminationState: tc.before})
+			f := containerFailure(corev1.ContainerStatus{Name: memberpod.FetchContainer, State: tc.now, LastTerminationState: tc.before})
 			if f == nil && tc.reason != "" || f != nil && (f.Reason != tc.reason || !strings.Contains(f.Message, tc.word)) {
 				t.Errorf("got %+v", f)
 			}
@@ -286,10 +287,10 @@ func TestARejectedVolumeIsReportedTheSameWayForEveryContainer(t *testing.T) {
 		for name, c := range map[string]corev1.ContainerStatus{
 			"at once":                  {State: state},
 			"while it is retried":      {State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{}}, LastTerminationState: state},
-			"by the container of etcd": {Name: resource.EtcdContainer, State: state},
+			"by the container of etcd": {Name: memberpod.EtcdContainer, State: state},
 		} {
 			if c.Name == "" {
-				c.Name = resource.FetchContainer
+				c.Name = memberpod.FetchContainer
 			}
 			if f := containerFailure(c); f == nil || f.Reason != reason || f.Message != "so it is" || f.ExitCode == nil || *f.ExitCode != code {
 				t.Errorf("exit code %d %s: %+v, want %s", code, name, f, reason)

@@ -18,8 +18,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
@@ -46,13 +47,13 @@ func promoted() predicate.Predicate {
 	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		before, ok := e.ObjectOld.(*v1alpha2.EtcdCluster)
 		after, also := e.ObjectNew.(*v1alpha2.EtcdCluster)
-		return ok && also && resource.IsStandby(before) && !resource.IsStandby(after)
+		return ok && also && intent.IsStandby(before) && !intent.IsStandby(after)
 	}}
 }
 
 func hasFailed(o client.Object) bool {
 	pod, ok := o.(*corev1.Pod)
-	return ok && (resource.HasEnded(pod) || podFailure(pod) != nil)
+	return ok && (memberpod.HasEnded(pod) || podFailure(pod) != nil)
 }
 
 // memberByLabel returns the member that the label of an object names.
@@ -166,7 +167,7 @@ type neverStartedPods struct {
 // running Pod whose label is removed.
 func (s *neverStartedPods) record(pod *corev1.Pod) {
 	unscheduled := pod.DeletionTimestamp != nil && pod.Spec.NodeName == ""
-	if !resource.HoldsGrant(pod) || (!unscheduled && !resource.NeverRan(pod)) {
+	if !memberpod.HoldsGrant(pod) || (!unscheduled && !memberpod.NeverRan(pod)) {
 		return
 	}
 	s.mu.Lock()

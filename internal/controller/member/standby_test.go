@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -29,7 +29,7 @@ func TestThePodOfAStandbyLearnsOfItsPromotionWithoutARestart(t *testing.T) {
 		t.Errorf("after the promotion: %+v", after.ObjectMeta)
 	}
 	edit(w, cluster, func(c *v1alpha2.EtcdCluster) {
-		c.Annotations = map[string]string{v1alpha2.AnnotationOverwriteAccess: resource.OverwriteRequest(c, v1alpha2.OverwriteRoot)}
+		c.Annotations = map[string]string{v1alpha2.AnnotationOverwriteAccess: intent.OverwriteRequest(c, v1alpha2.OverwriteRoot)}
 	})
 	w.settle()
 	if got := w.pod().Annotations[v1alpha2.AnnotationPromoted]; got != task.PromotedWithNewRoot {

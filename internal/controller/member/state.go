@@ -13,9 +13,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/plan/safety"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // memberState is the observed state of one member. Objects that do not exist are nil.
@@ -72,12 +76,12 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 		keep func()
 	}{
 		{cluster, s.member.Spec.ClusterName, func() {
-			if cluster.UID == resource.ClusterUID(s.member) {
+			if cluster.UID == identity.ClusterUID(s.member) {
 				s.cluster = cluster
 			}
 		}},
 		{pod, s.member.Name, func() { s.pod = pod }},
-		{pvc, resource.PVCNameOf(s.member), func() { s.pvc = pvc }},
+		{pvc, identity.PVCNameOf(s.member), func() { s.pvc = pvc }},
 	} {
 		err := from.Get(ctx, types.NamespacedName{Namespace: key.Namespace, Name: o.name}, o.into)
 		if apierrors.IsNotFound(err) {
@@ -95,14 +99,14 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 func (s *memberState) readPeers(ctx context.Context, from client.Reader) error {
 	pods := &corev1.PodList{}
 	m := s.member
-	of := client.MatchingLabels(resource.MemberPodLabels(resource.ClusterUID(m)))
+	of := client.MatchingLabels(identity.MemberPodLabels(identity.ClusterUID(m)))
 	if err := from.List(ctx, pods, client.InNamespace(m.Namespace), of, client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list the Pods of the other members: %w", err)
 	}
 	s.peers = map[string]string{}
 	for i := range pods.Items {
 		if pod := &pods.Items[i]; pod.Name != m.Name && pod.DeletionTimestamp == nil && pod.Status.PodIP != "" {
-			s.peers[resource.PeerHostOfPod(pod, m.Spec.ClusterName)] = pod.Status.PodIP
+			s.peers[memberpod.PeerHostOfPod(pod, m.Spec.ClusterName)] = pod.Status.PodIP
 			s.peerNodes = append(s.peerNodes, pod.Spec.NodeName)
 		}
 	}
@@ -131,14 +135,14 @@ func (s *memberState) readMounts(ctx context.Context, from client.Reader) error 
 func (s *memberState) planObjects() provision.Objects {
 	m := s.member
 	return provision.Objects{
-		Wanted:           !s.isClusterGone() && (m.DeletionTimestamp.IsZero() || resource.AwaitsRemoval(m)),
-		Disabled:         resource.IsDisabled(s.cluster),
+		Wanted:           !s.isClusterGone() && (m.DeletionTimestamp.IsZero() || intent.AwaitsRemoval(m)),
+		Disabled:         intent.IsDisabled(s.cluster),
 		Memory:           s.inMemory(),
 		InitialMember:    m.Spec.Bootstrap,
 		Recorded:         m.Status.Incarnation != nil,
 		Admitted:         m.Spec.InitialCluster != "",
 		ShouldPause:      m.Spec.Dormant,
-		Adopted:          resource.IsRecreated(m),
+		Adopted:          intent.IsRecreated(m),
 		RemovalConfirmed: m.Spec.Removal != nil && m.Spec.Removal.Confirmed,
 		StopsForRecovery: s.stopsForRecovery(),
 		QuorumLost:       s.cluster != nil && (s.cluster.Status.QuorumLoss != nil || s.stopsForRecovery()),
@@ -150,7 +154,7 @@ func (s *memberState) planObjects() provision.Objects {
 		Restoring:        s.isRestoring(),
 		MissingSource:    strings.Join(s.missingSource, ", "),
 		ShouldRefetch:    s.shouldRefetch(),
-		PodOutdated:      s.hasStalePod() && !resource.IsOnDelete(m),
+		PodOutdated:      s.hasStalePod() && !intent.IsOnDelete(m),
 		AwaitsDeletion:   s.awaitsDeletion(),
 		NeedsAnotherRun:  s.needsConfirmingExit() || s.needsReason(),
 		NextPodRefused:   s.nextPodRefused,
@@ -162,19 +166,19 @@ func (s *memberState) planObjects() provision.Objects {
 
 func (s *memberState) hasStalePod() bool { return s.ownsPod() && resource.IsStale(s.member, s.pod) }
 
-func (s *memberState) awaitsDeletion() bool { return s.hasStalePod() && resource.IsOnDelete(s.member) }
+func (s *memberState) awaitsDeletion() bool { return s.hasStalePod() && intent.IsOnDelete(s.member) }
 
 // keepsVolume reports whether the volume stays when the member is removed: the removal asks for that, the volume has the data of an
 // earlier member, or the PVC is a copy, such as a backup tool restores.
 func (s *memberState) keepsVolume() bool {
 	removal := s.member.Spec.Removal
-	return removal != nil && (removal.KeepVolume || (s.pvc != nil && (resource.IsCopy(s.pvc) || resource.HasPreviousData(s.pvc))))
+	return removal != nil && (removal.KeepVolume || (s.pvc != nil && (identity.IsCopy(s.pvc) || storage.HasPreviousData(s.pvc))))
 }
 
 func (s *memberState) planVolume() provision.Volume {
 	m := s.member
 	c := s.pvc
-	p := provision.Volume{Name: resource.PVCNameOf(m)}
+	p := provision.Volume{Name: identity.PVCNameOf(m)}
 	if c == nil || s.inMemory() {
 		return p
 	}
@@ -184,8 +188,8 @@ func (s *memberState) planVolume() provision.Volume {
 	p.MadeForMember = c.Annotations[v1alpha2.AnnotationMemberUID] == string(m.UID)
 	p.Known = string(c.UID) == s.recordedVolumeUID()
 	p.Lost = c.Status.Phase == corev1.ClaimLost
-	p.SetAside = resource.IsSetAside(c)
-	p.Reusable = resource.AwaitsReassignment(m, c)
+	p.SetAside = storage.IsSetAside(c)
+	p.Reusable = storage.AwaitsReassignment(m, c)
 	p.Labelled = resource.IsMarked(m, c) || s.labelsRefused[provision.LabelVolume] != ""
 	p.NeedsExpansion = s.volumeSize().NeedsRequest()
 	p.Modification = s.modification
@@ -206,13 +210,13 @@ func (s *memberState) planPod() provision.Pod {
 	p.NodeDead = s.placement.isNodeDead()
 	p.NodeDown = s.placement.state == nodeDown
 	p.Deleting = !pod.DeletionTimestamp.IsZero()
-	p.Terminated = resource.HasEnded(pod)
+	p.Terminated = memberpod.HasEnded(pod)
 	p.StaleNodePreference = s.hasStalePreference()
 	p.NeedsImage = s.needsImage
-	p.Gated = resource.IsGated(pod)
-	p.HasGrant = resource.HoldsGrant(pod)
+	p.Gated = memberpod.IsGated(pod)
+	p.HasGrant = memberpod.HoldsGrant(pod)
 	p.UsedGrant = s.grantUsed() && m.Status.Grant.PodUID == string(pod.UID)
-	p.OnVolume = s.inMemory() || (s.pvc != nil && resource.StartsOn(pod, s.pvc.UID))
+	p.OnVolume = s.inMemory() || (s.pvc != nil && memberpod.StartsOn(pod, s.pvc.UID))
 	p.HasOldList = resource.HasOldMemberList(m, pod)
 	p.Labelled = resource.HasCurrentMetadata(s.refreshedPod(), pod) || s.labelsRefused[provision.LabelPod] != ""
 	return p
@@ -225,9 +229,9 @@ func (s *memberState) refreshedPod() *corev1.Pod {
 		intent.Peers = s.peers
 	}
 	pod := resource.Pod(s.member, intent)
-	resource.RecordUID(pod, s.pod.UID)
-	if resource.IsInheritedPod(s.pod) {
-		resource.RecordTrust(s.member, pod)
+	identity.RecordUID(pod, s.pod.UID)
+	if memberpod.IsInheritedPod(s.pod) {
+		memberpod.RecordTrust(s.member, pod)
 	}
 	return pod
 }
@@ -248,7 +252,7 @@ func (s *memberState) needsConfirmingExit() bool {
 // will report it.
 func (s *memberState) needsReason() bool {
 	f := podFailure(s.pod)
-	return f != nil && f.Reason == v1alpha2.FailureCrashing && s.ownsPod() && resource.HidesFailures(s.pod) && !isEtcdRunning(s.pod)
+	return f != nil && f.Reason == v1alpha2.FailureCrashing && s.ownsPod() && memberpod.HidesFailures(s.pod) && !isEtcdRunning(s.pod)
 }
 
 // hasFailure reports whether the status or the Pod shows a failure. The reconcile then bypasses the cache, because an outdated Pod in the
@@ -298,7 +302,7 @@ func (s *memberState) volumeUID() types.UID {
 }
 
 func (s *memberState) ownsPod() bool {
-	return s.pod != nil && resource.ControlledBy(s.pod, s.member.UID)
+	return s.pod != nil && identity.ControlledBy(s.pod, s.member.UID)
 }
 
 // previousOwnsPod reports whether the Pod belongs to a deleted EtcdMember of the same name. The garbage collector
@@ -312,9 +316,9 @@ func (s *memberState) previousOwnsPod() bool {
 }
 
 func (s *memberState) ownsPVC() bool {
-	return s.pvc != nil && resource.IsOwnedPVC(s.pvc, resource.ClusterUID(s.member))
+	return s.pvc != nil && storage.IsOwnedPVC(s.pvc, identity.ClusterUID(s.member))
 }
 
 func (s *memberState) stopsForRecovery() bool {
-	return s.cluster != nil && resource.IsStoppingMembers(s.cluster)
+	return s.cluster != nil && intent.IsStoppingMembers(s.cluster)
 }

@@ -14,10 +14,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -38,7 +40,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *memberState, next prov
 	s.setExpanding(conditions)
 	s.setModifying(conditions)
 	conditions.SetWhile(v1alpha2.ConditionPodPending, s.wait.Reason != "", s.wait.Reason, s.wait.Message)
-	resource.ClampFutureConditions(now, changed.Status.Conditions)
+	intent.ClampFutureConditions(now, changed.Status.Conditions)
 	if equality.Semantic.DeepEqual(s.member.Status, changed.Status) {
 		return nil
 	}
@@ -65,7 +67,7 @@ func (r *Reconciler) recordFailureEvent(m *v1alpha2.EtcdMember, found *v1alpha2.
 // unchanged.
 func (s *memberState) setFacts(st *v1alpha2.EtcdMemberStatus) {
 	st.ObservedGeneration = s.member.Generation
-	st.Selector = resource.MemberSelector(s.member)
+	st.Selector = identity.MemberSelector(s.member)
 	st.NodeName = s.lastNodeName()
 	st.PVCName = ""
 	st.VolumeUID = string(s.volumeUID())
@@ -79,7 +81,7 @@ func (s *memberState) setFacts(st *v1alpha2.EtcdMemberStatus) {
 	if s.ownsPod() {
 		st.PodName = s.pod.Name
 		st.PodUID = string(s.pod.UID)
-		st.Version = resource.VersionOf(s.pod)
+		st.Version = memberpod.VersionOf(s.pod)
 		st.Replicas = 1
 	}
 }
@@ -172,11 +174,11 @@ func (s *memberState) driftedCondition(st *v1alpha2.EtcdMemberStatus) metav1.Con
 }
 
 func hasEtcdStarted(pod *corev1.Pod) bool {
-	c := resource.EtcdStatus(pod)
+	c := memberpod.EtcdStatus(pod)
 	return c != nil && c.Started != nil && *c.Started
 }
 
 func isEtcdRunning(pod *corev1.Pod) bool {
-	c := resource.EtcdStatus(pod)
+	c := memberpod.EtcdStatus(pod)
 	return c != nil && c.State.Running != nil
 }

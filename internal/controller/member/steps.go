@@ -10,10 +10,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // applyStep makes the write of one step, and records an Event for objects that it creates or deletes.
@@ -27,9 +30,9 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 	case provision.CreateVolume:
 		return s.recordRejection(r.createObject(ctx, m, resource.PVC(m), next))
 	case provision.CreatePod:
-		return r.createPod(ctx, s, resource.GrantNone, next)
+		return r.createPod(ctx, s, memberpod.GrantNone, next)
 	case provision.CreateGrantedPod:
-		return r.createPod(ctx, s, resource.GrantEmpty, next)
+		return r.createPod(ctx, s, memberpod.GrantEmpty, next)
 	case provision.UseGrant:
 		return r.recordGrant(ctx, m, v1alpha2.StartGrant{
 			State: v1alpha2.GrantUsed, PodUID: string(s.pod.UID), VolumeUID: string(s.volumeUID()),
@@ -52,8 +55,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 		return r.modifyVolume(ctx, s)
 	case provision.ReleasePod:
 		return r.patchObject(ctx, s.pod, func(o client.Object) {
-			resource.RemoveGate(o.(*corev1.Pod))
-			resource.RecordUID(o, o.GetUID())
+			memberpod.RemoveGate(o.(*corev1.Pod))
+			identity.RecordUID(o, o.GetUID())
 		})
 	case provision.AdoptPod:
 		return r.patchObject(ctx, s.pod, func(o client.Object) { resource.AdoptPod(s.member, o) })
@@ -82,15 +85,15 @@ func (r *Reconciler) setVolumeAside(ctx context.Context, s *memberState) error {
 		reason = reasons.Orphaned
 	}
 	return r.patchObject(ctx, s.pvc, func(o client.Object) {
-		resource.SetAside(o, reason, r.Now())
+		storage.SetAside(o, reason, r.Now())
 		o.GetAnnotations()[v1alpha2.AnnotationClusterToken] = s.member.Spec.ClusterToken
-		if f := s.member.Status.Failure; f != nil && f.EmptyVolumeUID == string(o.GetUID()) && !resource.HasPreviousData(o) {
-			resource.MarkEmpty(o)
+		if f := s.member.Status.Failure; f != nil && f.EmptyVolumeUID == string(o.GetUID()) && !storage.HasPreviousData(o) {
+			storage.MarkEmpty(o)
 		}
 	})
 }
 
-func (r *Reconciler) podIntent(s *memberState, grant resource.Grant) resource.PodIntent {
+func (r *Reconciler) podIntent(s *memberState, grant memberpod.Grant) resource.PodIntent {
 	return resource.PodIntent{
 		OperatorImage:   r.OperatorImage,
 		EtcdRepository:  r.EtcdRepository,
@@ -117,7 +120,7 @@ func (r *Reconciler) createObject(ctx context.Context, m *v1alpha2.EtcdMember, o
 	return nil
 }
 
-func (r *Reconciler) createPod(ctx context.Context, s *memberState, grant resource.Grant, decision provision.Decision) error {
+func (r *Reconciler) createPod(ctx context.Context, s *memberState, grant memberpod.Grant, decision provision.Decision) error {
 	pod := r.nextPod(s, grant)
 	pod = resource.FitSnapshot(s.member, pod, kube.PodDryRun(ctx, r.Client))
 	if r.readLastNode(ctx, s).IsPreferred() {

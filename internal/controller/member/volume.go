@@ -10,24 +10,25 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // volumeSize returns the desired, requested and actual size of the member's volume. It is zero without a bound PVC.
-func (s *memberState) volumeSize() resource.VolumeSize {
+func (s *memberState) volumeSize() storage.VolumeSize {
 	if s.inMemory() || !s.ownsPVC() {
-		return resource.VolumeSize{}
+		return storage.VolumeSize{}
 	}
-	return resource.SizeOf(s.pvc, resource.RequestedSize(s.member))
+	return storage.SizeOf(s.pvc, intent.RequestedSize(s.member))
 }
 
 // expandVolume changes the PVC to request the member's size. If the API server refuses, because of a quota or the
 // StorageClass, the status reports it. That is not a failure of the member, which continues with its current volume.
 func (r *Reconciler) expandVolume(ctx context.Context, s *memberState) error {
-	err := r.patchObject(ctx, s.pvc, func(o client.Object) { resource.Expand(s.member, o.(*corev1.PersistentVolumeClaim)) })
+	err := r.patchObject(ctx, s.pvc, func(o client.Object) { storage.Expand(s.member, o.(*corev1.PersistentVolumeClaim)) })
 	if kube.IsRefusal(err) {
 		s.expansionRefusal = kube.Message(err)
 		return nil
@@ -56,7 +57,7 @@ func (s *memberState) setExpanding(conditions condition.Writer) {
 		c.Reason = v1alpha2.ReasonExpansionRequested
 		c.Message = "the PersistentVolumeClaim is about to request " + size.Desired.String()
 	default:
-		c.Reason, c.Message = resource.Expansion(s.pvc)
+		c.Reason, c.Message = storage.Expansion(s.pvc)
 	}
 	conditions.Put(c)
 }

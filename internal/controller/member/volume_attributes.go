@@ -11,12 +11,12 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func (s *memberState) lacksAttributes() bool {
-	return !s.inMemory() && s.ownsPVC() && resource.LacksAttributes(s.member, s.pvc)
+	return !s.inMemory() && s.ownsPVC() && storage.LacksAttributes(s.member, s.pvc)
 }
 
 // modifyingCondition returns the condition VolumeModifying, or nil if there is none for the member's current spec.
@@ -29,7 +29,7 @@ func (s *memberState) modifyingCondition() *metav1.Condition {
 }
 
 func (s *memberState) readModification(now time.Time) provision.Modification {
-	if !s.lacksAttributes() || resource.AttributesClassOf(s.pvc) == s.member.Spec.Storage.VolumeAttributesClassName {
+	if !s.lacksAttributes() || storage.AttributesClassOf(s.pvc) == s.member.Spec.Storage.VolumeAttributesClassName {
 		return provision.Modification{}
 	}
 	if c := s.modifyingCondition(); c != nil && c.Reason == v1alpha2.ReasonExpansionRefused {
@@ -48,7 +48,7 @@ func (r *Reconciler) modifyVolume(ctx context.Context, s *memberState) error {
 		s.modificationRefusal = kube.Message(err)
 	case err != nil:
 		return fmt.Errorf("set the VolumeAttributesClass of PersistentVolumeClaim %s: %w", s.pvc.Name, err)
-	case resource.AttributesClassOf(pvc) != class:
+	case storage.AttributesClassOf(pvc) != class:
 		s.modificationRefusal = "the API server ignores volumeAttributesClassName: " +
 			"it needs Kubernetes 1.34 or the feature gate VolumeAttributesClass, and no admission policy may overwrite it"
 	}
@@ -65,7 +65,7 @@ func (s *memberState) setModifying(conditions condition.Writer) {
 		conditions.Remove(kind)
 		conditions.Set(kind, true, v1alpha2.ReasonExpansionRefused, s.modificationRefusal)
 	case !s.modification.Refused:
-		reason, message := resource.Modification(s.pvc, s.member.Spec.Storage.VolumeAttributesClassName)
+		reason, message := storage.Modification(s.pvc, s.member.Spec.Storage.VolumeAttributesClassName)
 		if before := s.modifyingCondition(); before == nil || before.Reason != reason {
 			conditions.Remove(kind)
 		}

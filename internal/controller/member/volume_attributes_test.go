@@ -10,7 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func (w *world) requestClass(name string) {
@@ -29,7 +29,7 @@ func TestARefusedOrDroppedClassIsReportedAndRarelyRetried(t *testing.T) {
 		requests := 0
 		w.r.Client = kubetest.RefuseIf(w.api, func(r kubetest.Request) error {
 			pvc, isPVC := r.Object.(*corev1.PersistentVolumeClaim)
-			if !isPVC || r.Verb != kubetest.Patch || resource.AttributesClassOf(pvc) != "fast" {
+			if !isPVC || r.Verb != kubetest.Patch || storage.AttributesClassOf(pvc) != "fast" {
 				return nil
 			}
 			requests++
@@ -51,7 +51,7 @@ func TestARefusedOrDroppedClassIsReportedAndRarelyRetried(t *testing.T) {
 		}
 		w.requestClass("allowed")
 		w.settle()
-		if got := resource.AttributesClassOf(w.pvc()); got != "allowed" {
+		if got := storage.AttributesClassOf(w.pvc()); got != "allowed" {
 			t.Errorf("%s: after a correction, the PVC requests %q", want, got)
 		}
 	}

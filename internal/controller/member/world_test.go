@@ -20,7 +20,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
@@ -154,10 +157,10 @@ func (w *world) write(action string, do func() error) error {
 func (w *world) checkGrant() {
 	w.t.Helper()
 	pod := w.pod()
-	if pod == nil || !resource.HoldsGrant(pod) || resource.IsGated(pod) || !resource.ControlledBy(pod, w.member().UID) {
+	if pod == nil || !memberpod.HoldsGrant(pod) || memberpod.IsGated(pod) || !identity.ControlledBy(pod, w.member().UID) {
 		return
 	}
-	if resource.IsRecreated(w.member()) && isEtcdRunning(pod) {
+	if intent.IsRecreated(w.member()) && isEtcdRunning(pod) {
 		return // it started under an earlier EtcdMember
 	}
 	w.grantedPods[pod.UID] = true
@@ -220,7 +223,7 @@ func (w *world) pod() *corev1.Pod {
 
 func (w *world) pvc() *corev1.PersistentVolumeClaim {
 	w.t.Helper()
-	key := client.ObjectKey{Namespace: w.key.Namespace, Name: resource.PVCName(w.key.Name)}
+	key := client.ObjectKey{Namespace: w.key.Namespace, Name: identity.PVCName(w.key.Name)}
 	return kubetest.Find[corev1.PersistentVolumeClaim](w.t, w.api, key)
 }
 

@@ -9,6 +9,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -40,12 +41,12 @@ func stall(reason, format string, args ...any) decision {
 
 // isOurs reports whether the operator may change p. Unless the administrator allows spec.networkPolicy, that is only the default policy.
 func (s *state) isOurs(p *networkingv1.NetworkPolicy) bool {
-	isOwned := resource.ControlledBy(p, s.cluster.UID) || resource.IsPreviousOrphan(p, s.cluster.Name, s.cluster.UID)
+	isOwned := identity.ControlledBy(p, s.cluster.UID) || identity.IsPreviousOrphan(p, s.cluster.Name, s.cluster.UID)
 	return isOwned && (s.allowsSpec || s.isDefault(p))
 }
 
 func (s *state) decide() decision {
-	if p := s.ownDefault(); p != nil && resource.ControlledBy(p, s.cluster.UID) && !s.cluster.Status.DefaultNetworkPolicy {
+	if p := s.ownDefault(); p != nil && identity.ControlledBy(p, s.cluster.UID) && !s.cluster.Status.DefaultNetworkPolicy {
 		return decision{recordsDefault: true}
 	}
 	if s.cluster.Spec.NetworkPolicy == nil {

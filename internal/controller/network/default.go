@@ -8,6 +8,9 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -17,7 +20,7 @@ import (
 func (s *state) decideDefault() decision {
 	existing := s.ownDefault()
 	isStillOpen := existing != nil && !s.cluster.Spec.ExposeWithoutAuthentication && s.servesAnonymousClients()
-	if !resource.NeedsIsolation(s.cluster) && !isStillOpen {
+	if !intent.NeedsIsolation(s.cluster) && !isStillOpen {
 		return s.decideRemoval(s.own())
 	}
 	former := s.decideRemoval(slices.DeleteFunc(s.own(), s.isDefault))
@@ -50,7 +53,7 @@ const (
 func (s *state) describeDefault(others []*networkingv1.NetworkPolicy) string {
 	c := s.cluster
 	admitted := fmt.Sprintf("%s, so NetworkPolicy %s admits only Pods of namespace %s, and the operator",
-		anonymous, resource.DefaultPolicyName(c.Name), c.Namespace)
+		anonymous, identity.DefaultPolicyName(c.Name), c.Namespace)
 	if others != nil {
 		admitted += fmt.Sprintf(". Other policies (%s) admit more", progress.JoinNames(names(others)))
 	}
@@ -59,7 +62,7 @@ func (s *state) describeDefault(others []*networkingv1.NetworkPolicy) string {
 		advice += ", list them and this namespace in spec.networkPolicy.clients"
 	}
 	advice += ", or admit everyone with spec.exposeWithoutAuthentication"
-	if !resource.AllowsAnonymousClients(c) {
+	if !intent.AllowsAnonymousClients(c) {
 		advice = "It stays until all members require the certificates or passwords of the spec"
 	}
 	return fmt.Sprintf("%s. %s. The operator %s", admitted, advice, unverified)
@@ -67,21 +70,21 @@ func (s *state) describeDefault(others []*networkingv1.NetworkPolicy) string {
 
 // servesAnonymousClients reports whether a member still accepts such clients, or would after a restart.
 func (s *state) servesAnonymousClients() bool {
-	if resource.RootLoginOf(s.cluster) != "" && s.cluster.Status.AuthEnabled {
+	if intent.RootLoginOf(s.cluster) != "" && s.cluster.Status.AuthEnabled {
 		return false
 	}
 	startsOpen := func(m v1alpha2.EtcdMember) bool {
 		return m.Spec.TLS == nil || !m.Spec.TLS.ClientMTLS || m.Spec.TLS.ClientPlaintext
 	}
 	runsOpen := func(pod corev1.Pod) bool {
-		return resource.AcceptsPlainClients(&pod) || resource.AsksForNoClientCertificate(&pod)
+		return memberpod.AcceptsPlainClients(&pod) || memberpod.AsksForNoClientCertificate(&pod)
 	}
-	return resource.StageOf(s.cluster, resource.ClientPlane) != v1alpha2.TLSMutual ||
+	return intent.StageOf(s.cluster, identity.ClientPlane) != v1alpha2.TLSMutual ||
 		slices.ContainsFunc(s.members, startsOpen) || slices.ContainsFunc(s.pods, runsOpen)
 }
 
 func (s *state) isDefault(p *networkingv1.NetworkPolicy) bool {
-	return p.Name == resource.DefaultPolicyName(s.cluster.Name)
+	return p.Name == identity.DefaultPolicyName(s.cluster.Name)
 }
 
 // ownDefault returns the default policy, or nil.

@@ -15,9 +15,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -69,7 +69,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 }
 
 func needsReconcile(c *v1alpha2.EtcdCluster) bool {
-	return c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || resource.NeedsIsolation(c) || isRecorded(c))
+	return c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || intent.NeedsIsolation(c) || isRecorded(c))
 }
 
 // isRecorded reports whether policies may exist. The condition is set before the first is created, and removed after the last is deleted.
@@ -81,7 +81,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 	switch {
 	case r.Operator == nil && c.Spec.NetworkPolicy != nil:
 		return stall(v1alpha2.ReasonPoliciesNotAllowed, notAllowed), nil
-	case r.Operator == nil && resource.NeedsIsolation(c):
+	case r.Operator == nil && intent.NeedsIsolation(c):
 		return stall(v1alpha2.ReasonPoliciesNotAllowed,
 			"%s, but the operator cannot maintain the default NetworkPolicy: an administrator has to set --operator-pods", anonymous), nil
 	case r.Operator == nil:
@@ -102,7 +102,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 	}
 	s := state{cluster: c, members: members.Items, pods: pods.Items, have: policies.Items, operator: *r.Operator, allowsSpec: r.AllowSpec}
 	d := s.decide()
-	if d.writes() && resource.IsDisabled(c) {
+	if d.writes() && intent.IsDisabled(c) {
 		d = stall(v1alpha2.ReasonPoliciesPending,
 			"the NetworkPolicies differ from the spec, but reconciling is disabled: remove the annotation %s",
 			v1alpha2.AnnotationReconcile)
@@ -153,7 +153,7 @@ func (r *Reconciler) publish(ctx context.Context, c *v1alpha2.EtcdCluster, s pro
 			r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, s.Reason, "Isolate", "%s", s.Message)
 		}
 	}
-	awaitsMembers := s.Reason != "" && c.Spec.NetworkPolicy == nil && !resource.NeedsIsolation(c)
+	awaitsMembers := s.Reason != "" && c.Spec.NetworkPolicy == nil && !intent.NeedsIsolation(c)
 	if s.Status != progress.Ready || awaitsMembers {
 		result.RequeueAfter = progress.IdleDelay // no watch reports new permissions or Pods
 	}

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
@@ -132,7 +133,7 @@ func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, st
 	for i := range snapshots.Items {
 		o := &snapshots.Items[i]
 		isUnreadable := slices.ContainsFunc(s.plan.Snapshots, func(p backup.ScheduledSnapshot) bool { return p.Name == o.Name && p.Unreadable })
-		isManual := !resource.IsBaseSnapshot(o) // users can delete these at any time
+		isManual := !intent.IsBaseSnapshot(o) // users can delete these at any time
 		if (isUnreadable || isManual) && prerequisite.IsStoredAt(o, s.schedule.Spec.Destination) {
 			settings.Avoid = append(settings.Avoid, storedName(o))
 		}
@@ -217,7 +218,7 @@ func (s *archiveState) desiredOrders(pod *corev1.Pod) task.Orders {
 	orders.Newest = s.newestBase()
 	orders.Pruned = s.archive.Recorded.PrunedFor
 	if s.cluster != nil && !s.plan.ClusterPaused { // the spec of a paused cluster has 0 replicas
-		orders.Spec = resource.ArchivedSpec(s.cluster)
+		orders.Spec = intent.ArchivedSpec(s.cluster)
 	}
 	return orders
 }

@@ -15,7 +15,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
@@ -50,7 +53,7 @@ func (r *ArchiveReconciler) readArchive(ctx context.Context, from client.Reader,
 	}
 	s := &archiveState{scheduleState: base, pods: map[string]*corev1.Pod{}, members: map[string]*v1alpha2.EtcdMember{}}
 	s.archive = backup.Archive{
-		Schedule: s.plan, Period: resource.ArchivePeriod(schedule), Recorded: readArchiveRecord(schedule.Status.Continuous),
+		Schedule: s.plan, Period: intent.ArchivePeriod(schedule), Recorded: readArchiveRecord(schedule.Status.Continuous),
 		RefusedSteps: map[backup.ArchiveStep]string{}, NoBucket: !task.InBucket(schedule.Spec.Destination),
 	}
 	store := r.checkSecrets(ctx, schedule)
@@ -100,7 +103,7 @@ func (r *ArchiveReconciler) readSource(ctx context.Context, from client.Reader, 
 	if c == nil || a.ClusterID == "" || !a.Continuous {
 		return nil
 	}
-	a.Sync = resource.SyncRequest(c)
+	a.Sync = intent.SyncRequest(c)
 	a.HasQuorum = hasQuorum(c)
 	a.Downgrading = !s.reader.SupportsVersion(c.Status.Version)
 	if available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable); available != nil {
@@ -129,7 +132,7 @@ func (s *archiveState) readVolumes(ctx context.Context, from client.Reader) erro
 	}
 	for i := range members.Items {
 		switch m := &members.Items[i]; {
-		case resource.IsSpare(m), m.Spec.Removal != nil && m.Spec.Removal.Confirmed:
+		case intent.IsSpare(m), m.Spec.Removal != nil && m.Spec.Removal.Confirmed:
 		case !m.Spec.Dormant:
 			a.Stopped = false
 			a.Volumes = nil
@@ -182,7 +185,7 @@ func (r *ArchiveReconciler) readPods(ctx context.Context, from client.Reader, s 
 
 func (s *archiveState) isOutdated(pod *corev1.Pod) bool {
 	hasOldConfig := s.desired != nil && resource.NotesOf(pod).Digest != resource.NotesOf(s.desired).Digest
-	return hasOldConfig || !resource.ControlledBy(pod, s.schedule.UID)
+	return hasOldConfig || !identity.ControlledBy(pod, s.schedule.UID)
 }
 
 func (s *archiveState) planArchiver(pod *corev1.Pod, observed Observation) backup.Archiver {
@@ -190,7 +193,7 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, observed Observation) backu
 	p := backup.Archiver{
 		Name: pod.Name, Timeline: notes.Timeline, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
 		Key:      string(encryption.PublicKey(orders.PublicKey).Name()),
-		Outdated: s.isOutdated(pod), Running: isRunning(pod), Failed: resource.HasEnded(pod), Deleting: pod.DeletionTimestamp != nil,
+		Outdated: s.isOutdated(pod), Running: isRunning(pod), Failed: memberpod.HasEnded(pod), Deleting: pod.DeletionTimestamp != nil,
 		Problem: helperpod.Problem(pod), StaleConfig: !reflect.DeepEqual(orders, s.desiredOrders(pod)),
 		Orders: backup.Orders{Sync: orders.Sync, EndAt: orders.EndAt, Synced: notes.Synced, Sealed: notes.Sealed},
 	}

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -87,7 +88,7 @@ func (w *archiveWorld) rotateKey() {
 func (w *archiveWorld) addVoter(name string) {
 	labels := map[string]string{v1alpha2.LabelCluster: "demo", v1alpha2.LabelClusterUID: ""}
 	m := &v1alpha2.EtcdMember{Namespace: "ns", Name: name, Labels: labels}
-	m.Spec.ClusterName, m.Spec.PeerURL, m.Status.IsVoter = "demo", resource.PeerURL(name, "demo", "ns", false), true
+	m.Spec.ClusterName, m.Spec.PeerURL, m.Status.IsVoter = "demo", identity.PeerURL(name, "demo", "ns", false), true
 	w.create(m)
 }
 

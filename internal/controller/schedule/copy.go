@@ -6,15 +6,15 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // recordOrigin maintains the annotation that identifies a copy of this schedule in another namespace. Errors are only logged, because a
 // policy that rejects the annotation must not stop backups. The next reconcile retries.
 func (r *Reconciler) recordOrigin(ctx context.Context, s *scheduleState) {
 	marked := s.schedule.DeepCopy()
-	resource.RecordScheduleOrigin(marked)
+	identity.RecordScheduleOrigin(marked)
 	if s.plan.Deleting || maps.Equal(marked.Annotations, s.schedule.Annotations) {
 		return
 	}

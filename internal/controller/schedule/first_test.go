@@ -11,7 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // serveRevision makes the cluster available with an ID and a revision. Later snapshots have them.
@@ -62,7 +62,7 @@ func TestAWrongFirstSnapshotIsTakenAgain(t *testing.T) {
 	w.serveRevision("a", 2)
 	w.skipTo(0)
 	first := w.snapshots()[0]
-	resource.SetDataRecord(&first, resource.DataRecord{Trust: v1alpha2.TrustGivenUp})
+	storage.SetDataRecord(&first, storage.DataRecord{Trust: v1alpha2.TrustGivenUp})
 	kubetest.Must(t, w.store.Update(t.Context(), &first))
 	w.skipTo(time.Minute)
 	w.skipTo(time.Hour)

@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -34,7 +34,7 @@ func (r *Reconciler) readCapabilities(ctx context.Context, s *scheduleState) {
 	s.reader.Keys, s.reader.KnowsKeys = r.readKeys(ctx, s.schedule)
 	s.reader.RefusesPlain = s.schedule.Spec.Destination.RequireEncryption
 	if s.cluster != nil {
-		s.reader.Version = resource.WantedVersion(resource.WithoutFailedSettings(s.cluster))
+		s.reader.Version = intent.WantedVersion(intent.WithoutFailedSettings(s.cluster))
 	}
 }
 

@@ -16,11 +16,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 	"github.com/cozystack/etcd-operator/internal/timetable"
@@ -71,7 +72,7 @@ func (s *scheduleState) applyDefaultRetention() {
 	_, operatorProvides := task.DestinationOf(s.schedule)
 	s.hasDefaultRetention = s.plan.HasDefaultRetention(backup.RetentionDefault{
 		Possible: operatorProvides && s.schedule.Spec.Retention == nil,
-		IsNew:    resource.IsNewSchedule(s.schedule),
+		IsNew:    identity.IsNewSchedule(s.schedule),
 		Recorded: s.schedule.Status.DefaultKeepLast > 0,
 	})
 	if s.hasDefaultRetention {
@@ -87,7 +88,7 @@ func specSchedule(schedule *v1alpha2.EtcdSnapshotSchedule) backup.Schedule {
 		Created:         schedule.CreationTimestamp.Time,
 		LastRecorded:    timeOf(schedule.Status.LastScheduleTime),
 		Suspended:       spec.Suspend,
-		PrefixConflict:  resource.PrefixConflictMessage(schedule),
+		PrefixConflict:  identity.PrefixConflictMessage(schedule),
 		Overlap:         backup.Overlap(spec.ConcurrencyPolicy),
 		Deleting:        !schedule.DeletionTimestamp.IsZero(),
 		HasFinalizer:    controllerutil.ContainsFinalizer(schedule, v1alpha2.FinalizerSchedule),
@@ -128,9 +129,9 @@ func (s *scheduleState) readCluster(ctx context.Context, from client.Reader) err
 	}
 	s.plan.ClusterMissing = apierrors.IsNotFound(err) || !cluster.DeletionTimestamp.IsZero()
 	s.plan.ClusterPaused = !s.plan.ClusterMissing && cluster.Spec.Replicas != nil && *cluster.Spec.Replicas == 0
-	s.plan.Disabled = resource.IsDisabled(cluster)
+	s.plan.Disabled = intent.IsDisabled(cluster)
 	s.plan.ClusterID = cluster.Status.ClusterID
-	s.plan.ClusterStandby = !s.plan.ClusterMissing && resource.IsStandby(cluster)
+	s.plan.ClusterStandby = !s.plan.ClusterMissing && intent.IsStandby(cluster)
 	if !s.plan.ClusterMissing {
 		s.cluster = cluster
 		s.plan.ClusterHasData = hasData(cluster)
@@ -140,7 +141,7 @@ func (s *scheduleState) readCluster(ctx context.Context, from client.Reader) err
 
 // hasData reports whether a cluster has had a key, and can send a snapshot.
 func hasData(c *v1alpha2.EtcdCluster) bool {
-	return c.Status.ClusterID != "" && c.Status.HighestRevision > backup.EmptyRevision && hasQuorum(c) && !resource.IsJoining(c)
+	return c.Status.ClusterID != "" && c.Status.HighestRevision > backup.EmptyRevision && hasQuorum(c) && !intent.IsJoining(c)
 }
 
 func hasQuorum(c *v1alpha2.EtcdCluster) bool {
@@ -174,7 +175,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		planned := planSnapshot(snapshot)
 		planned.InStore = task.SameLocation(snapshot.Spec.Destination, destination)
 		planned.Base = prerequisite.IsBaseAt(snapshot, s.schedule.Spec.Destination)
-		planned.OfCluster = s.cluster != nil && resource.IsAncestor(s.cluster, snapshot)
+		planned.OfCluster = s.cluster != nil && intent.IsAncestor(s.cluster, snapshot)
 		planned.Mark = markOf(snapshot)
 		s.checkRestorable(snapshot, &planned)
 		planned.UsedByRestore = slices.ContainsFunc(clusters.Items, func(c v1alpha2.EtcdCluster) bool {
@@ -244,7 +245,7 @@ func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) backup.ScheduledSnapshot {
 		DeletingSince:    timeOf(snapshot.DeletionTimestamp),
 		DefaultRetention: snapshot.Annotations[v1alpha2.AnnotationDefaultRetention] == "true",
 	}
-	_, planned.Copied = resource.OriginOf(snapshot)
+	_, planned.Copied = identity.OriginOf(snapshot)
 	unavailable := inventory.Unavailable(snapshot)
 	planned.Unavailable = backup.Unavailable{
 		Reason: unavailable.Reason, Message: unavailable.Message, Since: unavailable.LastTransitionTime.Time,

@@ -13,6 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
@@ -83,7 +85,7 @@ func (r *Reconciler) buildJob(s *snapshotState, step backup.RunAgent) (*batchv1.
 	in.Request = step.Request
 	in.OperatorImage = r.OperatorImage
 	in.EtcdRepository = r.EtcdRepository
-	in.EtcdImages = resource.ImagesFor(resource.ClusterImages(r.EtcdImages, s.prerequisites.cluster), in.Customization)
+	in.EtcdImages = intent.ImagesFor(intent.ClusterImages(r.EtcdImages, s.prerequisites.cluster), in.Customization)
 	in.EtcdVersion = in.EtcdImages.Closest(in.EtcdVersion)
 	in.PlatformUserIDs = r.PlatformUserIDs
 	in.Proxy = r.Proxy
@@ -103,7 +105,7 @@ func (r *Reconciler) awaitExistingJob(
 	if err := r.APIReader.Get(ctx, client.ObjectKeyFromObject(job), existing); err != nil {
 		return d, fmt.Errorf("get Job %s: %w", job.Name, err)
 	}
-	if resource.ControlledBy(existing, s.snapshot.UID) {
+	if identity.ControlledBy(existing, s.snapshot.UID) {
 		return s.waitInstead("", ""), nil
 	}
 	return s.waitInstead(v1alpha2.ReasonNameTaken, fmt.Sprintf("Job %s exists, but does not belong to this EtcdSnapshot: "+

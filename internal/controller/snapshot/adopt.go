@@ -11,8 +11,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // readAdoption determines whether an unfinished EtcdSnapshot adopts the snapshot that is already stored under its name, instead of
@@ -28,8 +29,8 @@ func (s *snapshotState) readAdoption(ctx context.Context, from client.Reader) er
 	if err := from.Get(ctx, clusterKey(s.snapshot), c); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get EtcdCluster: %w", err)
 	}
-	origin, copied := resource.OriginOf(s.snapshot)
-	restore := resource.RestoreOf(c)
+	origin, copied := identity.OriginOf(s.snapshot)
+	restore := intent.RestoreOf(c)
 	awaited := c.Status.ClusterID == "" && restore != nil && restore.SnapshotRef != nil && restore.SnapshotRef.Name == s.snapshot.Name
 	s.input.ReusesStored = copied || awaited
 	s.prerequisites.source.DatabaseBytes = origin.Artifact.SizeBytes
@@ -38,7 +39,7 @@ func (s *snapshotState) readAdoption(ctx context.Context, from client.Reader) er
 
 // setAdopted gives an adopted snapshot the times of the original, so that old data does not look recent.
 func (s *snapshotState) setAdopted(st *v1alpha2.EtcdSnapshotStatus) {
-	origin, _ := resource.OriginOf(s.snapshot)
+	origin, _ := identity.OriginOf(s.snapshot)
 	st.CompletedAt = cmp.Or(origin.CompletedAt, new(metav1.NewTime(s.storedAt).Rfc3339Copy()))
 	st.StartedAt = cmp.Or(origin.StartedAt, st.CompletedAt)
 }
@@ -48,7 +49,7 @@ func (s *snapshotState) setAdopted(st *v1alpha2.EtcdSnapshotStatus) {
 // is returned, because nothing else would trigger a retry.
 func (r *Reconciler) recordOrigin(ctx context.Context, s *snapshotState) error {
 	marked := s.snapshot.DeepCopy()
-	if err := resource.RecordOrigin(marked); err != nil || s.input.Deleting || maps.Equal(marked.Annotations, s.snapshot.Annotations) {
+	if err := identity.RecordOrigin(marked); err != nil || s.input.Deleting || maps.Equal(marked.Annotations, s.snapshot.Annotations) {
 		return err
 	}
 	switch err := kube.Patch(ctx, r.Client, s.snapshot, marked); {

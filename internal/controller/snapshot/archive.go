@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
@@ -20,7 +21,7 @@ import (
 
 // archiveSettings returns the settings that make the agent register a base snapshot or verify the archive, or nil if neither applies.
 func (s *snapshotState) archiveSettings(kind task.Kind) *task.ArchiveSettings {
-	isInArchive := resource.IsBaseSnapshot(s.snapshot) || s.prerequisites.inArchivePrefix
+	isInArchive := intent.IsBaseSnapshot(s.snapshot) || s.prerequisites.inArchivePrefix
 	if !isInArchive || !task.InBucket(s.snapshot.Spec.Destination) {
 		return nil
 	}

@@ -7,10 +7,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -27,7 +27,7 @@ func (s *snapshotState) rejectOriginalPrefix(ctx context.Context, from client.Re
 	}
 	for i := range all.Items {
 		schedule := &all.Items[i]
-		if why := resource.PrefixConflictMessage(schedule); why != "" && prerequisite.IsStoredAt(s.snapshot, schedule.Spec.Destination) {
+		if why := identity.PrefixConflictMessage(schedule); why != "" && prerequisite.IsStoredAt(s.snapshot, schedule.Spec.Destination) {
 			// The failure is final: a waiting snapshot would be written to this prefix as soon as the schedule is corrected.
 			s.prerequisites.storeObstacle = backup.Obstacle{Reason: reasons.PrefixOfOriginal, Message: why, Permanent: true}
 		}

@@ -4,15 +4,15 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // copySchedule restores a schedule of another namespace, with the destination of the snapshot.
 func (w *world) copySchedule() {
 	s := &v1alpha2.EtcdSnapshotSchedule{}
 	s.Namespace, s.Name, s.Spec.ClusterRef.Name, s.Spec.Destination = "prod", "nightly", "demo", w.snapshot().Spec.Destination
-	resource.RecordScheduleOrigin(s)
+	identity.RecordScheduleOrigin(s)
 	s.Namespace = "ns"
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), s))
 }

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -29,7 +30,7 @@ func (r *Reconciler) readInheritedJob(ctx context.Context, from client.Reader, s
 		}
 		return fmt.Errorf("get Job %s: %w", key.Name, err)
 	}
-	if !resource.ControlledBy(job, s.snapshot.UID) {
+	if !identity.ControlledBy(job, s.snapshot.UID) {
 		return nil
 	}
 	pod, err := r.podOf(ctx, job)

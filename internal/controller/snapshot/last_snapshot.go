@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // LastSnapshotReconciler maintains status.lastSnapshot, status.backup and status.protectedObjects of the clusters, and the marks and
@@ -79,7 +79,7 @@ func (r *LastSnapshotReconciler) markSnapshots(
 		s := &all[i]
 		if mark := marks.OfSnapshot(c, s); mark != inventory.RecordedMark(s) {
 			before := s.DeepCopy()
-			resource.SetDataRecord(s, inventory.RecordOf(mark))
+			storage.SetDataRecord(s, inventory.RecordOf(mark))
 			if err := kube.Patch(ctx, r.Client, before, s); client.IgnoreNotFound(err) != nil {
 				failed = errors.Join(failed, fmt.Errorf("annotate EtcdSnapshot %s: %w", s.Name, err))
 			}

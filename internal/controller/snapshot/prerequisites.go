@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -106,7 +107,7 @@ func clusterObstacle(name string, c *v1alpha2.EtcdCluster) backup.Obstacle {
 		return backup.Obstacle{Reason: v1alpha2.ReasonClusterMissing, Message: "EtcdCluster " + name + " is being deleted"}
 	case c.Status.ClusterID == "":
 		return notReady(" has not formed yet")
-	case resource.IsJoining(c):
+	case intent.IsJoining(c):
 		return notReady(" is joining an external cluster: a snapshot can be taken once the join is complete")
 	case c.Spec.Replicas != nil && *c.Spec.Replicas == 0:
 		return notReady(" is paused: a snapshot can be taken once its replicas are above 0")
@@ -153,7 +154,7 @@ func readSource(ctx context.Context, from client.Reader, s *snapshotState) (err 
 
 // agentIntent returns the settings of the next agent. If the cluster is gone, its Pod is modeled on an earlier Job's Pod.
 func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
-	in := resource.AgentIntent{Kind: kind, EtcdVersion: resource.VerificationVersion(s.snapshot, s.prerequisites.cluster)}
+	in := resource.AgentIntent{Kind: kind, EtcdVersion: intent.VerificationVersion(s.snapshot, s.prerequisites.cluster)}
 	deadline := s.input.Deadline
 	in.Archive = s.archiveSettings(kind)
 	if kind == task.Save {
@@ -168,8 +169,8 @@ func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	}
 	in.Deadline = int64(deadline.Seconds())
 	if c := s.prerequisites.cluster; c != nil {
-		in.Members = &resource.ForBackups(c).Spec
-		in.Customization = resource.RecordedCustomization(c)
+		in.Members = &intent.ForBackups(c).Spec
+		in.Customization = intent.RecordedCustomization(c)
 		return in
 	}
 	for _, job := range s.jobs {

@@ -2,7 +2,7 @@ package snapshot
 
 import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -21,5 +21,5 @@ func protectedObjects(c *v1alpha2.EtcdCluster, snapshots []v1alpha2.EtcdSnapshot
 			stores = append(stores, s.Spec.Destination)
 		}
 	}
-	return resource.ProtectedObjects(c, stores)
+	return intent.ProtectedObjects(c, stores)
 }

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -393,5 +394,5 @@ func (w *world) secureMember(bundle string) {
 	w.change(m, "demo-a", func() {
 		m.Spec.TLS = &v1alpha2.EtcdMemberTLS{ClientServerSecretRef: &corev1.LocalObjectReference{Name: "leaf"}}
 	})
-	kubetest.Must(w.t, w.store.Create(w.t.Context(), resource.TrustConfigMap(c, resource.ClientPlane, bundle, "PEM")))
+	kubetest.Must(w.t, w.store.Create(w.t.Context(), resource.TrustConfigMap(c, identity.ClientPlane, bundle, "PEM")))
 }

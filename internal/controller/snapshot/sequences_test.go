@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -162,7 +162,7 @@ func (w *world) replaceCluster() {
 		Namespace: "ns", Name: "demo", UID: "u2", Status: v1alpha2.EtcdClusterStatus{ClusterID: "c2"},
 	}))
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), &v1alpha2.EtcdMember{
-		Namespace: "ns", Name: "demo-new", Labels: resource.Labels("demo", "u2", "member"),
+		Namespace: "ns", Name: "demo-new", Labels: identity.Labels("demo", "u2", "member"),
 		Spec: v1alpha2.EtcdMemberSpec{ClusterName: "demo"}, Status: v1alpha2.EtcdMemberStatus{IsVoter: true},
 	}))
 }

@@ -17,6 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -120,7 +122,7 @@ func (r *Reconciler) readRestoringCluster(ctx context.Context, s *snapshotState)
 // (status.acceptedAt), so that a snapshot does not fail only because the operator was down when it was created.
 func planInput(s *v1alpha2.EtcdSnapshot, now time.Time) backup.Snapshot {
 	st := s.Status.DeepCopy()
-	resource.ClampFuture(metav1.NewTime(now), st.AcceptedAt, st.LastAttemptEndedAt)
+	intent.ClampFuture(metav1.NewTime(now), st.AcceptedAt, st.LastAttemptEndedAt)
 	k := backup.Snapshot{
 		Now: now, Created: s.CreationTimestamp.Time, Deadline: defaultDeadline,
 		Deleting: !s.DeletionTimestamp.IsZero(), HasFinalizer: controllerutil.ContainsFinalizer(s, v1alpha2.FinalizerSnapshot),
@@ -169,7 +171,7 @@ func (r *Reconciler) readJobs(ctx context.Context, from client.Reader, s *snapsh
 	}
 	for i := range jobs.Items {
 		job := &jobs.Items[i]
-		if !resource.ControlledBy(job, s.snapshot.UID) {
+		if !identity.ControlledBy(job, s.snapshot.UID) {
 			continue
 		}
 		s.jobs[job.Name] = job
@@ -286,7 +288,7 @@ func (r *Reconciler) podOf(ctx context.Context, job *batchv1.Job) (*corev1.Pod, 
 	var newest *corev1.Pod
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		if resource.ControlledBy(pod, job.UID) && (newest == nil || newest.CreationTimestamp.Before(&pod.CreationTimestamp)) {
+		if identity.ControlledBy(pod, job.UID) && (newest == nil || newest.CreationTimestamp.Before(&pod.CreationTimestamp)) {
 			newest = pod
 		}
 	}

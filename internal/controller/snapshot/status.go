@@ -11,10 +11,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -83,7 +83,7 @@ func (s *snapshotState) setAccepted(st *v1alpha2.EtcdSnapshotStatus, d backup.Sn
 	case !ended && st.AcceptedAt == nil && st.ObservedGeneration == 0:
 		st.AcceptedAt = now
 	}
-	resource.ClampFuture(*now, st.AcceptedAt)
+	intent.ClampFuture(*now, st.AcceptedAt)
 	st.ClusterUID = s.clusterUID()
 	savesCluster := !d.Record.IsFinished() && !s.input.ReusesStored
 	if c := s.prerequisites.cluster; c != nil && st.ClusterUID == "" && c.Status.ClusterID != "" && savesCluster {
@@ -94,7 +94,7 @@ func (s *snapshotState) setAccepted(st *v1alpha2.EtcdSnapshotStatus, d backup.Sn
 // setServiceAccount records the cluster's ServiceAccount, because a snapshot may outlive both its cluster and its Jobs.
 func (s *snapshotState) setServiceAccount(st *v1alpha2.EtcdSnapshotStatus) {
 	if c := s.prerequisites.cluster; c != nil {
-		st.ServiceAccountName = resource.ForBackups(c).Spec.ServiceAccountName
+		st.ServiceAccountName = intent.ForBackups(c).Spec.ServiceAccountName
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -220,7 +221,7 @@ func TestASnapshotDoesWithoutSettingsThatWereRolledBack(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{}
 	c.Spec.PriorityClassName = "refused"
 	c.Status.Template = &v1alpha2.MemberTemplate{PriorityClassName: "usual"}
-	c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: resource.TemplateHash(resource.Template(c))}}
+	c.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: intent.TemplateHash(intent.Template(c))}}
 	s := &snapshotState{snapshot: worldWithStoredSnapshot(t, nil).snapshot()}
 	s.prerequisites.cluster = c
 	if got := s.agentIntent(task.Save).Members.PriorityClassName; got != "usual" {

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -94,7 +95,7 @@ func (w *world) serve(r kubetest.Request, send func() error) error {
 func (w *world) member(name string, tls *v1alpha2.EtcdMemberTLS) {
 	w.t.Helper()
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), &v1alpha2.EtcdMember{
-		Namespace: "ns", Name: name, Labels: resource.Labels("demo", "u1", "member"),
+		Namespace: "ns", Name: name, Labels: identity.Labels("demo", "u1", "member"),
 		Spec:   v1alpha2.EtcdMemberSpec{ClusterName: "demo", TLS: tls},
 		Status: v1alpha2.EtcdMemberStatus{IsVoter: true},
 	}))

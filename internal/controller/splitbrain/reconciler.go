@@ -23,7 +23,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
@@ -76,7 +79,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	at := resource.FormerArchive(c)
+	at := intent.FormerArchive(c)
 	if at == nil {
 		return reconcile.Result{}, r.publish(ctx, c, nil)
 	}
@@ -98,11 +101,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 // ensurePod returns the detector Pod if it is current. Otherwise it creates or deletes the Pod. refusal says why Kubernetes rejected that.
 func (r *Reconciler) ensurePod(ctx context.Context, c *v1alpha2.EtcdCluster) (current *corev1.Pod, refusal string, err error) {
 	var desired *corev1.Pod
-	if at := resource.FormerArchive(c); at != nil {
+	if at := intent.FormerArchive(c); at != nil {
 		desired = resource.SplitBrainDetector(c, *at, r.Agent)
 	}
 	pod := &corev1.Pod{}
-	err = r.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: resource.SplitBrainDetectorName(c.Name)}, pod)
+	err = r.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: identity.SplitBrainDetectorName(c.Name)}, pod)
 	switch {
 	case apierrors.IsNotFound(err) && desired != nil:
 		err = client.IgnoreAlreadyExists(helperpod.Create(ctx, r.Client, desired))
@@ -110,7 +113,7 @@ func (r *Reconciler) ensurePod(ctx context.Context, c *v1alpha2.EtcdCluster) (cu
 	case resource.IsSplitBrainDetector(pod) && helperpod.IsStuckTerminating(pod, r.Now()): // it only reads, so a second one is harmless
 		err = helperpod.ForceDelete(ctx, r.Client, pod)
 	case !metav1.IsControlledBy(pod, c), pod.DeletionTimestamp != nil:
-	case desired == nil, resource.HasEnded(pod), resource.NotesOf(pod).Digest != resource.NotesOf(desired).Digest:
+	case desired == nil, memberpod.HasEnded(pod), resource.NotesOf(pod).Digest != resource.NotesOf(desired).Digest:
 		err = helperpod.Delete(ctx, r.Client, pod)
 	default:
 		return pod, "", nil

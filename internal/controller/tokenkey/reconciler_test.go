@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -53,7 +54,7 @@ func TestRecoveryAfterAFailedRolloutHasItsKey(t *testing.T) {
 	observed := stored.DeepCopy()
 	observed.Spec.Version, observed.Spec.ImageRepository = "3.6.16", ""
 	for _, failed := range []*v1alpha2.EtcdCluster{observed, stored} {
-		rollout := &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: resource.TemplateHash(resource.Template(failed))}}
+		rollout := &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: intent.TemplateHash(intent.Template(failed))}}
 		stored.Status.Rollout, observed.Status.Rollout = rollout, rollout
 		want := resource.SuccessorMember(observed, nil).Spec.SignedTokens.KeySecretName
 		if got := neededKeys(stored, nil, nil); !slices.Contains(got, want) {

@@ -12,6 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/signing"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
@@ -48,7 +50,7 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 		s.pods[pods.Items[i].Name] = &pods.Items[i]
 	}
 	for i := range secrets.Items {
-		if secret := &secrets.Items[i]; resource.IsTokenKeySecret(secret) && resource.ControlledBy(secret, c.UID) {
+		if secret := &secrets.Items[i]; resource.IsTokenKeySecret(secret) && identity.ControlledBy(secret, c.UID) {
 			s.secrets[secret.Name] = secret
 		}
 	}
@@ -58,12 +60,12 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 
 // neededKeys returns the keys of the spec, of a rollback, of a recovery, and of all members and Pods.
 func neededKeys(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember, pods []corev1.Pod) []string {
-	names := map[string]bool{resource.TokenKeyName(c): true, resource.TokenKeyName(resource.Target(c, false)): true}
-	if resource.SuccessorName(c) != "" {
+	names := map[string]bool{intent.TokenKeyName(c): true, intent.TokenKeyName(intent.Target(c, false)): true}
+	if intent.SuccessorName(c) != "" {
 		// A recovery's first member starts with the desired or the previous configuration. Only package observe knows which, so keep both keys.
 		desired := c.DeepCopy()
 		desired.Status.Rollout = nil
-		members = append(slices.Clip(members), *resource.SuccessorMember(desired, nil), *resource.SuccessorMember(resource.Target(c, false), nil))
+		members = append(slices.Clip(members), *resource.SuccessorMember(desired, nil), *resource.SuccessorMember(intent.Target(c, false), nil))
 	}
 	for i := range members {
 		if tokens := members[i].Spec.SignedTokens; tokens != nil {
@@ -74,7 +76,7 @@ func neededKeys(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember, pods []c
 		names[resource.TokenKeyOf(&pods[i])] = true
 	}
 	// An edited EtcdMember, or a foreign Pod, must not make the operator overwrite any Secret that it names.
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool { return !resource.IsTokenKeyName(c, name) })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool { return !intent.IsTokenKeyName(c, name) })
 }
 
 // readUnlabelled finds the needed Secrets that have lost their labels or their owner.

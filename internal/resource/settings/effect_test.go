@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/resource/settings"
 )
@@ -31,17 +32,17 @@ func TestFieldsTakeEffectAsTableSays(t *testing.T) {
 		if equality.Semantic.DeepEqual(before.Spec, after.Spec) {
 			t.Errorf("%s was not changed", path)
 		}
-		d := resource.Differences(after, m, true)
-		want := resource.Changes{Restart: d.Restart, Grow: d.Grow, Replace: d.Replace}
+		d := intent.Differences(after, m, true)
+		want := intent.Changes{Restart: d.Restart, Grow: d.Grow, Replace: d.Replace}
 		switch row.Effect {
 		case settings.Live, settings.Resize:
-			want = resource.Changes{Live: d.Live}
+			want = intent.Changes{Live: d.Live}
 		case settings.Restart:
-			want = resource.Changes{Restart: []string{row.Path}}
+			want = intent.Changes{Restart: []string{row.Path}}
 		case settings.Grow:
-			want = resource.Changes{Grow: []string{row.Path}}
+			want = intent.Changes{Grow: []string{row.Path}}
 		case settings.Replace:
-			want = resource.Changes{Replace: []string{row.Path}}
+			want = intent.Changes{Replace: []string{row.Path}}
 		case settings.Never:
 		}
 		if !reflect.DeepEqual(d, want) {

@@ -1,6 +1,6 @@
 package settings
 
-import "github.com/cozystack/etcd-operator/internal/resource"
+import "github.com/cozystack/etcd-operator/internal/intent"
 
 const customization = "After a startup check, and only [if an administrator allows it](../operations/tuning.md#allow-them)."
 
@@ -8,15 +8,15 @@ const customization = "After a startup check, and only [if an administrator allo
 var All = append(memberSettings(), clusterSettings...)
 
 func memberSettings() (all []Setting) {
-	for _, f := range resource.MemberFields {
-		if f.Name != resource.RestartedAtField {
+	for _, f := range intent.MemberFields {
+		if f.Name != intent.RestartedAtField {
 			all = append(all, Setting{f.Name, Effect(f.Class), memberNotes[f.Name]})
 		}
 	}
 	return all
 }
 
-// memberNotes are optional remarks in the manual about rows of resource.MemberFields.
+// memberNotes are optional remarks in the manual about rows of intent.MemberFields.
 var memberNotes = map[string]string{ //nolint:gosec // documentation, no credentials
 	"version": "Only one minor version up or down at a time, after checks: [upgrading](../operations/upgrading.md).",
 	"storage.size": "[Volumes](../operations/storage.md) never shrink. A StorageClass with `allowVolumeExpansion` grows volumes " +

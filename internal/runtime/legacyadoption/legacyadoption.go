@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // Policy reports whether a controller may run in the current phase of an adoption. status.takeOver.phase goes from Preparing (the objects
@@ -27,7 +27,7 @@ func OnceConverted(c *v1alpha2.EtcdCluster) bool { return phaseOf(c) == v1alpha2
 // ForCertificates is for the controller that creates certificates. It works in the phase Preparing until the certificates exist, because
 // the converted EtcdMembers refer to them, and again in the phase Settling.
 func ForCertificates(c *v1alpha2.EtcdCluster) bool {
-	needsCertificates := phaseOf(c) == v1alpha2.TakeOverPreparing && !resource.HasReachedTLSStage(c)
+	needsCertificates := phaseOf(c) == v1alpha2.TakeOverPreparing && !intent.HasReachedTLSStage(c)
 	return needsCertificates || OnceConverted(c)
 }
 
@@ -60,5 +60,5 @@ func mustWait(ctx context.Context, from client.Reader, key types.NamespacedName,
 	if err != nil {
 		return false, fmt.Errorf("list EtcdMembers: %w", err)
 	}
-	return resource.NeedsLegacyAdoption(c, members.Items) && !mayRun(c), nil
+	return intent.NeedsLegacyAdoption(c, members.Items) && !mayRun(c), nil
 }

@@ -13,9 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -156,10 +156,10 @@ func restoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	if c.Status.ClusterID != "" {
 		return nil
 	}
-	return resource.RestoreOf(c)
+	return intent.RestoreOf(c)
 }
 
 // RestoreCandidates looks up the clusters for which RestoresFrom can be true.
 func RestoreCandidates() kube.Lookup {
-	return kube.Where("mayRestore", func(c *v1alpha2.EtcdCluster) bool { return resource.RestoreOf(c) != nil || c.Status.Recovery != nil })
+	return kube.Where("mayRestore", func(c *v1alpha2.EtcdCluster) bool { return intent.RestoreOf(c) != nil || c.Status.Recovery != nil })
 }

@@ -12,6 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -41,7 +43,7 @@ func readAccess(ctx context.Context, from client.Reader, a *access, failed int) 
 		return err
 	}
 	secured := func(m *v1alpha2.EtcdMember) bool {
-		_, secured := resource.MemberTrust(m, resource.ClientPlane)
+		_, secured := intent.MemberTrust(m, identity.ClientPlane)
 		return secured
 	}
 	a.source.ClusterID = a.cluster.Status.ClusterID
@@ -50,7 +52,7 @@ func readAccess(ctx context.Context, from client.Reader, a *access, failed int) 
 	// In the first attempt, the agent chooses the member. That member may only look healthy, so later attempts rotate through the voters.
 	for i, m := range voters {
 		a.source.Endpoints = append(a.source.Endpoints, task.Endpoint{
-			Member: m.Name, URL: resource.ClientURLOf(m, secured(m)), MinPingInterval: resource.MinPingInterval(m.Spec.Options),
+			Member: m.Name, URL: identity.ClientURLOf(m, secured(m)), MinPingInterval: intent.MinPingInterval(m.Spec.Options),
 			Preferred: failed > 0 && (i+failed)%len(voters) == 0,
 		})
 	}
@@ -80,7 +82,7 @@ func findVoters(ctx context.Context, from client.Reader, a *access) (voters []*v
 		return nil, err
 	}
 	a.obstacle.Reason = v1alpha2.ReasonClusterNotReady
-	if resource.NeedsLegacyAdoption(c, members.Items) {
+	if intent.NeedsLegacyAdoption(c, members.Items) {
 		a.obstacle.Message = "the operator is adopting EtcdCluster " + c.Name + " from version 0.5; the backup starts afterwards"
 		return nil, nil
 	}
@@ -122,8 +124,8 @@ func readTrust(ctx context.Context, from client.Reader, a *access, voters []*v1a
 			Reason: v1alpha2.ReasonClusterNotReady, Message: what + " of EtcdCluster " + c.Name + " does not exist yet",
 		}
 	}
-	bundle := resource.BundleOf(c, resource.ClientPlane)
-	trust := resource.TrustName(c.Name, resource.ClientPlane, bundle)
+	bundle := intent.BundleOf(c, identity.ClientPlane)
+	trust := identity.TrustName(c.Name, identity.ClientPlane, bundle)
 	exists, err := Exists(ctx, from, &corev1.ConfigMap{}, c.Namespace, trust)
 	if err != nil {
 		return err
@@ -133,12 +135,12 @@ func readTrust(ctx context.Context, from client.Reader, a *access, voters []*v1a
 		return nil
 	}
 	a.source.Trust = trust
-	a.source.HasClientCAs = len(resource.ClientsOnlyCAs(c, resource.ClientPlane)) > 0
+	a.source.HasClientCAs = len(intent.ClientsOnlyCAs(c, identity.ClientPlane)) > 0
 	requiresMTLS := func(m *v1alpha2.EtcdMember) bool { return m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS }
-	if resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSMutual && !slices.ContainsFunc(voters, requiresMTLS) {
+	if intent.StageOf(c, identity.ClientPlane) != v1alpha2.TLSMutual && !slices.ContainsFunc(voters, requiresMTLS) {
 		return nil
 	}
-	a.source.Client = resource.OperatorClientName(c.Name)
+	a.source.Client = identity.OperatorClientName(c.Name)
 	if exists, err = Exists(ctx, from, &corev1.Secret{}, c.Namespace, a.source.Client); err == nil && !exists {
 		pending("the operator's client certificate")
 	}
@@ -152,12 +154,12 @@ func readPasswords(ctx context.Context, from client.Reader, a *access, attempts 
 		return nil
 	}
 	secret := &corev1.Secret{}
-	err := from.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: resource.OperatorRootName(c.Name)}, secret)
+	err := from.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: identity.OperatorRootName(c.Name)}, secret)
 	switch {
 	case apierrors.IsNotFound(err):
 		return nil
 	case err != nil:
-		return fmt.Errorf("get Secret %s with the password of etcd's user root: %w", resource.OperatorRootName(c.Name), err)
+		return fmt.Errorf("get Secret %s with the password of etcd's user root: %w", identity.OperatorRootName(c.Name), err)
 	}
 	if secret.Labels[v1alpha2.LabelClusterUID] != string(c.UID) {
 		return nil

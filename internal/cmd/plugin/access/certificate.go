@@ -18,8 +18,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/pki"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 func certificateCommand(s *cli.Session) *cobra.Command {
@@ -122,7 +123,7 @@ func checkIssuable(c *v1alpha2.EtcdCluster) error {
 	if c.Spec.TLS != nil {
 		tls = c.Spec.TLS.Client
 	}
-	_, mutual := resource.WantsTLS(c, resource.ClientPlane)
+	_, mutual := intent.WantsTLS(c, identity.ClientPlane)
 	switch {
 	case tls == nil:
 		return fmt.Errorf("clients of %s need no certificate: they connect without TLS (spec.tls.client is not set)", c.Name)
@@ -130,7 +131,7 @@ func checkIssuable(c *v1alpha2.EtcdCluster) error {
 		return nil
 	case !mutual:
 		return fmt.Errorf("clients of %s need no certificate, only the CA to trust: it is in ConfigMap %s",
-			c.Name, resource.ConnectionName(c.Name))
+			c.Name, identity.ConnectionName(c.Name))
 	case tls.CertManager != nil:
 		issuer := tls.CertManager.OperatorClientIssuerRef
 		return fmt.Errorf("the certificates of %s come from cert-manager: create a Certificate in namespace %s, with issuerRef %s %s, "+
@@ -174,7 +175,7 @@ func (a *certificateOptions) createSecret(ctx context.Context) error {
 		return err
 	}
 	name, annotated := existing.Annotations[v1alpha2.AnnotationCommonName]
-	if resource.RequestedCluster(existing) != client.ObjectKeyFromObject(a.cluster) || !annotated || name != a.name {
+	if intent.RequestedCluster(existing) != client.ObjectKeyFromObject(a.cluster) || !annotated || name != a.name {
 		return fmt.Errorf("the Secret %s already exists, and does not request a certificate of %s %s: set another name with --secret",
 			a.key.Name, a.cluster.Name, describeName(a.name))
 	}
@@ -249,5 +250,5 @@ Applications that read ca.crt only at startup, such as kube-apiserver, must be r
     - name: etcd                 # ca.crt, tls.crt, tls.key
       mountPath: /etc/etcd-client
 `, secret.Name, describeName(m.Leaf().Subject.CommonName), m.Leaf().NotAfter.UTC().Format(time.RFC3339),
-		resource.ConnectionName(c.Name), resource.ServiceURL(c, true))
+		identity.ConnectionName(c.Name), intent.ServiceURL(c, true))
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // runner runs etcdctl in a member, for the commands "exec" and "shell".
@@ -197,5 +197,5 @@ If root has only a certificate, run etcdctl on your machine:
   done
   kubectl port-forward -n %[1]s svc/%[3]s 2379     # in another terminal
   etcdctl --endpoints=https://localhost:2379 --cacert=ca.crt --cert=tls.crt --key=tls.key ...
-`, o.Cluster.Namespace, resource.OperatorClientName(o.Cluster.Name), resource.ClientServiceName(o.Cluster.Name))
+`, o.Cluster.Namespace, identity.OperatorClientName(o.Cluster.Name), identity.ClientServiceName(o.Cluster.Name))
 }

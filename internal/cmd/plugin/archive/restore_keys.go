@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/history"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -66,7 +66,7 @@ func (r *keyRestore) run(ctx context.Context, name string) (err error) {
 		return err
 	}
 	defer release()
-	a.MaxBytes = task.MaxBytesFor(resource.Quota(resource.OptionsOf(cluster), resource.NewVolumeSize(cluster)))
+	a.MaxBytes = task.MaxBytesFor(intent.Quota(intent.OptionsOf(cluster), intent.NewVolumeSize(cluster)))
 	a.Reader.Avoid = BasesToAvoid(ctx, r.Session, r.namespace, r.at)
 	if r.archived, err = r.readArchived(ctx, a, target); err != nil {
 		return err

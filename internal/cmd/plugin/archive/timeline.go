@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -84,7 +84,7 @@ func (s *source) reader(ctx context.Context) (r task.Reader) {
 	r.KnowsKeys = isNamed && (err == nil || apierrors.IsNotFound(err))
 	r.RefusesPlain = s.at.RequireEncryption
 	if s.cluster != nil {
-		r.Version = resource.WantedVersion(resource.WithoutFailedSettings(s.cluster))
+		r.Version = intent.WantedVersion(intent.WithoutFailedSettings(s.cluster))
 		r.Avoid = BasesToAvoid(ctx, s.Session, s.namespace, s.at)
 	}
 	return r

@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -212,7 +212,7 @@ func (c *createOptions) copyLastLocation(ctx context.Context, spec *v1alpha2.Etc
 	for i := range all.Items {
 		o := &all.Items[i]
 		complete := o.Spec.ClusterRef.Name == c.cluster.Name && o.Status.Phase == v1alpha2.SnapshotComplete
-		if complete && !resource.IsStoredWithOriginal(o) && (last == nil || o.CreationTimestamp.After(last.CreationTimestamp.Time)) {
+		if complete && !identity.IsStoredWithOriginal(o) && (last == nil || o.CreationTimestamp.After(last.CreationTimestamp.Time)) {
 			last = o
 		}
 	}

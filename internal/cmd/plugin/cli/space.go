@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/etcd"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // Space is what writes add to a database, in bytes.
@@ -22,7 +22,7 @@ func (s *Space) Add(key, value []byte) {
 // QuotaProblem returns a message if the writes would exceed the quota, or "". NOSPACE would block the writes of all clients.
 func (s *Space) QuotaProblem(c *v1alpha2.EtcdCluster, status etcd.Status) string {
 	needed := int64(*s + *s/2) // pages are never full
-	quota := cmp.Or(max(status.DBSizeQuota, 0), resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c)))
+	quota := cmp.Or(max(status.DBSizeQuota, 0), intent.Quota(intent.OptionsOf(c), intent.NewVolumeSize(c)))
 	free := max(quota-status.DBSizeInUse, 0)
 	if needed <= free {
 		return ""

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/doctor"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // addMissing adds a report for each cluster that schedules, policies or Secrets name, and that does not exist.
@@ -47,7 +47,7 @@ func (l *ReportList) addMissing(ctx context.Context, from client.Reader, cluster
 		add("EtcdDefragPolicy", &policies.Items[i], policies.Items[i].Spec.ClusterRef.Name)
 	}
 	for i := range secrets.Items {
-		if cluster := resource.RequestedCluster(&secrets.Items[i]); cluster.Namespace == secrets.Items[i].Namespace {
+		if cluster := intent.RequestedCluster(&secrets.Items[i]); cluster.Namespace == secrets.Items[i].Namespace {
 			add("Secret", &secrets.Items[i], cluster.Name)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/doctor"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
 
@@ -143,7 +143,7 @@ func (l *ReportList) addRecorded(ctx context.Context, lists client.Reader, clust
 		if err := unreadable.Error(c); err != nil {
 			d.fail(err)
 		} else {
-			c.Spec.Version = resource.WantedVersion(c)
+			c.Spec.Version = intent.WantedVersion(c)
 			subject := &doctor.Subject{Now: now, Cluster: c, OperatorAbsentFor: remote.OperatorAbsence(ctx, lists, c, now)}
 			subject.PlannerInput.Want = remote.DesiredMembers(c)
 			d.readRelatedObjects(ctx, lists, subject)

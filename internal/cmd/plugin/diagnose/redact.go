@@ -12,7 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdflags"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // redactObject removes everything from an object that may be secret.
@@ -65,7 +65,7 @@ func redactFlags(pod *corev1.Pod) {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		for _, words := range [][]string{c.Command, c.Args} {
 			launcherEnd := slices.Index(words, "--")
-			if launcherEnd < 0 && c.Name != resource.EtcdContainer {
+			if launcherEnd < 0 && c.Name != memberpod.EtcdContainer {
 				continue
 			}
 			for i := launcherEnd + 1; i < len(words); i++ {

@@ -14,7 +14,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // RetainedData is what a deleted cluster has left. Nothing but a user deletes it.
@@ -50,10 +52,10 @@ func findRetainedData(
 	for i := range clusters {
 		namesakes[client.ObjectKeyFromObject(&clusters[i])]++
 	}
-	for _, v := range resource.GroupByCluster(pvcs) {
+	for _, v := range storage.GroupByCluster(pvcs) {
 		namesakes[client.ObjectKey{Namespace: v.Namespace, Name: v.Cluster}]++
 	}
-	for _, v := range resource.GroupByCluster(withoutVolumesOf(pvcs, clusters, members.Items)) {
+	for _, v := range storage.GroupByCluster(withoutVolumesOf(pvcs, clusters, members.Items)) {
 		used, err := usedVolumes(ctx, from, v.Namespace, clusters)
 		if err != nil {
 			return nil, err
@@ -76,13 +78,13 @@ func usedVolumes(ctx context.Context, from client.Reader, namespace string, clus
 		return nil, fmt.Errorf("list Pods: %w", err)
 	}
 	for i := range pods.Items {
-		if pod := &pods.Items[i]; pod.DeletionTimestamp == nil && !resource.HasEnded(pod) {
-			used = append(used, resource.PVCsOf(pod)...)
+		if pod := &pods.Items[i]; pod.DeletionTimestamp == nil && !memberpod.HasEnded(pod) {
+			used = append(used, memberpod.PVCsOf(pod)...)
 		}
 	}
 	for i := range clusters {
 		c := &clusters[i]
-		if source := resource.RestoreOf(c); c.Namespace == namespace && c.Status.ClusterID == "" && source != nil {
+		if source := intent.RestoreOf(c); c.Namespace == namespace && c.Status.ClusterID == "" && source != nil {
 			used = append(used, ptr.Deref(source.Volumes, nil)...)
 		}
 	}
@@ -103,7 +105,7 @@ func withoutVolumesOf(
 	return slices.DeleteFunc(pvcs, func(pvc *corev1.PersistentVolumeClaim) bool { return inUse[pvc.Labels[v1alpha2.LabelClusterUID]] })
 }
 
-func deleteCommand(v resource.ClusterVolumes, withCAs bool) string {
+func deleteCommand(v storage.ClusterVolumes, withCAs bool) string {
 	kubectl := "kubectl -n " + v.Namespace
 	pvcs := strings.Join(v.All, " ")
 	commands := []string{

@@ -20,7 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 const (
@@ -102,7 +103,7 @@ func (r SlowRequest) text() string {
 
 // slowThreshold returns how long a request of the cluster may take before etcd logs it.
 func slowThreshold(c *v1alpha2.EtcdCluster) time.Duration {
-	if o := c.Spec.Options; o != nil && o.WarningUnaryRequestDuration != nil && !strings.HasPrefix(resource.WantedVersion(c), "3.5.") {
+	if o := c.Spec.Options; o != nil && o.WarningUnaryRequestDuration != nil && !strings.HasPrefix(intent.WantedVersion(c), "3.5.") {
 		return o.WarningUnaryRequestDuration.Duration
 	}
 	return defaultSlowRequest
@@ -141,7 +142,7 @@ func (l *logSearch) readAll(ctx context.Context, members []corev1.Pod) error {
 
 // logsOf returns a value of PodLogOptions.Previous for each log that may have recent requests.
 func (l *logSearch) logsOf(pod *corev1.Pod) []bool {
-	i := slices.IndexFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.Name == resource.EtcdContainer })
+	i := slices.IndexFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.Name == memberpod.EtcdContainer })
 	if i < 0 {
 		return []bool{false}
 	}
@@ -160,7 +161,7 @@ func (l *logSearch) logsOf(pod *corev1.Pod) []bool {
 
 func (l *logSearch) read(ctx context.Context, pod *corev1.Pod, previous bool) error {
 	log, err := l.ReadLog(ctx, pod, &corev1.PodLogOptions{
-		Container: resource.EtcdContainer, Previous: previous,
+		Container: memberpod.EtcdContainer, Previous: previous,
 		SinceSeconds: new(int64(l.since.Seconds())), TailLines: new(int64(maxLogLines)), LimitBytes: new(int64(maxLogBytes)),
 	})
 	if err != nil {

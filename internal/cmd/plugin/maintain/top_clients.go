@@ -20,7 +20,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // Sender is where a request came from. It has a Pod, a Node, or only an address.
@@ -61,10 +63,10 @@ func showClients(ctx context.Context, s *cli.Session, name string, f topFlags) e
 		return err
 	}
 	logs := &logSearch{Session: s, since: f.since, slow: slowThreshold(c)}
-	if o := resource.OptionsOf(c); o != nil && o.LogLevel == "error" {
+	if o := intent.OptionsOf(c); o != nil && o.LogLevel == "error" {
 		logs.notes = append(logs.notes, "spec.options.logLevel is error, so etcd logs no slow requests: set it to warn or info")
 	}
-	if !etcdversion.IsOlder(resource.WantedVersion(c), "3.7") {
+	if !etcdversion.IsOlder(intent.WantedVersion(c), "3.7") {
 		logs.notes = append(logs.notes, "etcd does not log RangeStream, which Kubernetes 1.37 uses for lists")
 	}
 	if err := logs.readAll(ctx, members); err != nil {
@@ -95,7 +97,7 @@ func findMemberPods(ctx context.Context, s *cli.Session, kube client.Reader, nam
 		return nil, nil, err
 	}
 	var pods corev1.PodList
-	if err := kube.List(ctx, &pods, client.InNamespace(c.Namespace), client.MatchingLabels(resource.MemberPodLabels(c.UID))); err != nil {
+	if err := kube.List(ctx, &pods, client.InNamespace(c.Namespace), client.MatchingLabels(identity.MemberPodLabels(c.UID))); err != nil {
 		return nil, nil, fmt.Errorf("list the Pods of the members: %w", err)
 	}
 	if len(pods.Items) == 0 {
@@ -157,7 +159,7 @@ func (b *addressBook) add(pod *corev1.Pod) {
 
 // endOf returns when a Pod has terminated, or zero if it has not.
 func endOf(pod *corev1.Pod) (end time.Time) {
-	if !resource.HasEnded(pod) {
+	if !memberpod.HasEnded(pod) {
 		return end
 	}
 	end = pod.CreationTimestamp.Time

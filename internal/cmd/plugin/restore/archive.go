@@ -17,7 +17,7 @@ import (
 	pluginarchive "github.com/cozystack/etcd-operator/internal/cmd/plugin/archive"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -126,7 +126,7 @@ func (r *restoreOptions) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 	defer release()
 	if named := (&v1alpha2.EtcdCluster{}); r.kube.Get(ctx, r.namedCluster(), named) == nil {
 		target.CurrentTimeline = named.Status.ClusterID
-		from.Reader.Version = resource.WantedVersion(named)
+		from.Reader.Version = intent.WantedVersion(named)
 	}
 	from.Reader.Version = cmp.Or(r.version, from.Reader.Version)
 	from.Reader.Avoid = pluginarchive.BasesToAvoid(ctx, r.Session, r.cluster.Namespace, at)
@@ -227,7 +227,7 @@ func (r *restoreOptions) listedLocation(ctx context.Context, known []v1alpha2.Sn
 	for i := range list.Items {
 		s := &list.Items[i]
 		dir := task.FolderOf(s.Spec.Destination)
-		if s.Spec.ClusterRef.Name == r.cluster.Name && resource.IsBaseSnapshot(s) && r.matchesArchive(dir) {
+		if s.Spec.ClusterRef.Name == r.cluster.Name && intent.IsBaseSnapshot(s) && r.matchesArchive(dir) {
 			return dir, nil
 		}
 	}

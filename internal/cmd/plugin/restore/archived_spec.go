@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // useArchivedSpec gives the new cluster the spec recorded in the archive, and replaces the Secrets that no longer exist.
@@ -40,7 +40,7 @@ func (r *restoreOptions) useArchivedSpec(ctx context.Context) error {
 		r.replaceCertificates(ctx, tls)
 	}
 	if auth := r.cluster.Spec.Auth; auth != nil {
-		r.replacePassword(ctx, resource.RootUser, auth.RootCredentialsSecretRef, auth.RootPasswordKey)
+		r.replacePassword(ctx, intent.RootUser, auth.RootCredentialsSecretRef, auth.RootPasswordKey)
 		for _, u := range auth.Users {
 			r.replacePassword(ctx, u.Name, &u.PasswordSecretRef, u.PasswordKey)
 		}
@@ -94,7 +94,7 @@ func (r *restoreOptions) replacePassword(ctx context.Context, user string, ref *
 			Namespace: r.cluster.Namespace, Name: ref.Name, Data: map[string][]byte{},
 		})
 	}
-	r.passwords[i].Data[resource.PasswordKey(key)] = []byte(rand.Text())
+	r.passwords[i].Data[intent.PasswordKey(key)] = []byte(rand.Text())
 	r.note("Secret %s was not found, so --apply creates it with a new password for %s: put the old one there if clients still use it",
 		ref.Name, user)
 }

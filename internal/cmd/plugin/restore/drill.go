@@ -19,8 +19,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/quorum"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // drill is "recover --drill". It copies the cluster, destroys a majority of the copy, recovers the copy, and checks that its keys are
@@ -119,7 +120,7 @@ func (r *recoverOptions) restoreOfCopy(original string) *restoreOptions {
 		adjust: func(spec *v1alpha2.EtcdClusterSpec) { // the copy has no clients, and leaves nothing behind
 			spec.ClientService = nil
 			spec.ExposeWithoutAuthentication = false
-			resource.GiveUpData(spec)
+			storage.GiveUpData(spec)
 		},
 	}
 }
@@ -213,7 +214,7 @@ func (r *recoverOptions) destroyMajority(ctx context.Context) error {
 	}
 	for _, m := range members.Items[:quorum.Tolerance(len(members.Items))+1] { // of two members, one must survive
 		pvc := &corev1.PersistentVolumeClaim{}
-		if err := r.annotate(ctx, pvc, resource.PVCNameOf(&m), v1alpha2.AnnotationAllowDeletion, "true"); err != nil {
+		if err := r.annotate(ctx, pvc, identity.PVCNameOf(&m), v1alpha2.AnnotationAllowDeletion, "true"); err != nil {
 			return err
 		}
 		pod := &corev1.Pod{Namespace: m.Namespace, Name: m.Name}

@@ -15,8 +15,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func TestAnInterruptedDrillGivesNoAdviceAboutItsDeletedCopy(t *testing.T) {
@@ -40,7 +41,7 @@ func TestTheCopyOfADrillIsAsProtectedAsItsOriginal(t *testing.T) {
 func TestTheCopyOfADrillLeavesNoVolumes(t *testing.T) {
 	copied := &v1alpha2.EtcdCluster{}
 	(&recoverOptions{}).restoreOfCopy("demo").adjust(&copied.Spec)
-	if resource.RetainsData(copied) {
+	if storage.RetainsData(copied) {
 		t.Error("the PVCs with the copied data would stay")
 	}
 }
@@ -53,7 +54,7 @@ func TestADrillDeletesJustEnoughVolumesToLoseTheQuorum(t *testing.T) {
 		objects := []client.Object{c}
 		for i := range members {
 			m := metav1.ObjectMeta{Name: fmt.Sprint(c.Name, i), Labels: map[string]string{v1alpha2.LabelCluster: c.Name}}
-			pvc := &corev1.PersistentVolumeClaim{Name: resource.PVCName(m.Name)}
+			pvc := &corev1.PersistentVolumeClaim{Name: identity.PVCName(m.Name)}
 			objects = append(objects, &v1alpha2.EtcdMember{ObjectMeta: m}, &corev1.Pod{ObjectMeta: m}, pvc)
 		}
 		r := &recoverOptions{Session: &cli.Session{}, kube: kubetest.NewClient(objects...), key: client.ObjectKeyFromObject(c)}

@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // hintAtFile adds a hint to the error about an EtcdSnapshot if a file has its name. The snapshots of k3s and RKE2 have no extension.
@@ -56,7 +56,7 @@ func (r *restoreOptions) checkFileFits(c *v1alpha2.EtcdCluster) error {
 	if r.file == nil {
 		return nil
 	}
-	quota := resource.Quota(resource.OptionsOf(c), resource.NewVolumeSize(c))
+	quota := intent.Quota(intent.OptionsOf(c), intent.NewVolumeSize(c))
 	if !model.FitsQuota(r.file.DatabaseBytes, quota) {
 		return fmt.Errorf("%s has a database of %s, including its free pages, which is too much for a quota of %s: raise storage.size and "+
 			"options.quotaBackendBytes", r.from, bytesize.Format(r.file.DatabaseBytes), bytesize.Format(quota))
@@ -70,7 +70,7 @@ func (r *restoreOptions) awaitsFile(ctx context.Context) bool {
 	if r.file == nil || r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), existing) != nil || existing.Status.ClusterID != "" {
 		return false
 	}
-	from := resource.RestoreOf(existing)
+	from := intent.RestoreOf(existing)
 	return from != nil && from.Upload != nil && from.Upload.Checksum == r.file.Checksum
 }
 

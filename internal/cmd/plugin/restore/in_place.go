@@ -14,9 +14,10 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // beforeRestore is the infix in the name of a safety snapshot, as in demo-before-restore-20261121-020000.
@@ -102,10 +103,10 @@ func (r *recoverOptions) cancelReplaced(ctx context.Context, c *v1alpha2.EtcdClu
 // noteUnfinishedRequest adds a note about an earlier request, and reports whether the restore has to cancel that request first.
 func (preview *recoveryPreview) noteUnfinishedRequest() (replaces bool, err error) {
 	c, current := preview.cluster, unfinishedRequest(preview.cluster)
-	switch active := resource.ActiveRecovery(c); {
+	switch active := intent.ActiveRecovery(c); {
 	case current == nil:
 		return false, nil
-	case resource.IsRebootstrapping(c), observe.AwaitsOtherData(c): // only other data helps if no new member starts
+	case intent.IsRebootstrapping(c), observe.AwaitsOtherData(c): // only other data helps if no new member starts
 		preview.notes = append(preview.notes, "this restore replaces the "+requestName(current)+". The previous members are gone already")
 		return false, nil
 	case active != nil && !observe.CanCancel(active):
@@ -119,14 +120,14 @@ func (preview *recoveryPreview) noteUnfinishedRequest() (replaces bool, err erro
 }
 
 func (r *restoreOptions) previewInPlace(ctx context.Context, c *v1alpha2.EtcdCluster) (*recoveryPreview, error) {
-	if resource.IsStandby(c) {
+	if intent.IsStandby(c) {
 		return nil, fmt.Errorf("%s is a standby: promote it first, or restore into a new cluster", c.Name)
 	}
-	number := max(r.Clock.Now().Unix(), resource.LastRecoveryNumber(c)+1)
-	if isInSpec(c, resource.RecoveryToken(resource.RestoreToken, c.UID, number)) {
+	number := max(r.Clock.Now().Unix(), intent.LastRecoveryNumber(c)+1)
+	if isInSpec(c, intent.RecoveryToken(intent.RestoreToken, c.UID, number)) {
 		number++
 	}
-	preview := newPreview(c, r.confirmation.addTo(v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, c.UID, number)}))
+	preview := newPreview(c, r.confirmation.addTo(v1alpha2.RecoverySpec{Token: intent.RecoveryToken(intent.RestoreToken, c.UID, number)}))
 	if err := r.useSource(ctx, preview); err != nil {
 		return nil, err
 	}
@@ -188,7 +189,7 @@ func (r *restoreOptions) useSnapshot(ctx context.Context, preview *recoveryPrevi
 }
 
 func snapshotCopy(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.RecoveryData {
-	data := resource.SnapshotData(c, s)
+	data := storage.SnapshotData(c, s)
 	data.Problem = observe.SnapshotObstacle(c, s)
 	return data
 }

@@ -26,9 +26,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -338,9 +339,9 @@ func (r *restoreOptions) copySpec(ctx context.Context) error {
 func (r *restoreOptions) takeSpec(model *v1alpha2.EtcdCluster) {
 	key := client.ObjectKeyFromObject(model)
 	r.cluster.Spec = *model.Spec.DeepCopy()
-	r.cluster.Spec.Storage = resource.StorageForRestore(model)
-	r.cluster.Spec.Version = resource.WantedVersion(model)
-	r.cluster.Spec.ExposeWithoutAuthentication = resource.ExposesWithoutAuthentication(model)
+	r.cluster.Spec.Storage = intent.StorageForRestore(model)
+	r.cluster.Spec.Version = intent.WantedVersion(model)
+	r.cluster.Spec.ExposeWithoutAuthentication = intent.ExposesWithoutAuthentication(model)
 	r.cluster.Spec.Recovery = nil
 	r.cluster.Spec.Join = nil
 	if n := r.cluster.Spec.Replicas; n != nil && *n == 0 {
@@ -364,11 +365,11 @@ func (r *restoreOptions) noteSecrets(model *v1alpha2.EtcdCluster) {
 			secrets = append(secrets, tls.Peer.SecretRef.Name)
 		}
 		for _, secret := range secrets {
-			r.note("Secret %s must have a certificate that covers *.%s.%s.svc", secret, resource.HeadlessServiceOf(r.cluster), r.cluster.Namespace)
+			r.note("Secret %s must have a certificate that covers *.%s.%s.svc", secret, identity.HeadlessServiceOf(r.cluster), r.cluster.Namespace)
 		}
 	}
 	keepsRoot := r.kind != fromArchive && r.kind != fromVolumes
-	if resource.RootLoginOf(model) == v1alpha2.RootWithPassword && keepsRoot {
+	if intent.RootLoginOf(model) == v1alpha2.RootWithPassword && keepsRoot {
 		r.note("users and passwords come from the snapshot: Secret %s must have the password that root had then",
 			model.Spec.Auth.RootCredentialsSecretRef.Name)
 	}

@@ -12,9 +12,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // ownVolumes are the PVCs and the members of an existing cluster.
@@ -55,7 +56,7 @@ func (r *restoreOptions) useOwnVolumes(ctx context.Context, preview *recoveryPre
 
 func (own ownVolumes) usePrevious(preview *recoveryPreview) error {
 	c := own.cluster
-	names, before := resource.PreviousData(own.pvcs.Items)
+	names, before := storage.PreviousData(own.pvcs.Items)
 	switch {
 	case len(names) == 0 && isInMemory(c):
 		return fmt.Errorf("%[1]s has no previous data, because its members are in memory: look for a snapshot %[1]s%[2]sNUMBER with: "+
@@ -77,7 +78,7 @@ func (own ownVolumes) usePresent(preview *recoveryPreview) error {
 	var names []string
 	for i := range own.members.Items {
 		if m := &own.members.Items[i]; m.Status.IsVoter {
-			names = append(names, resource.PVCNameOf(m))
+			names = append(names, identity.PVCNameOf(m))
 		}
 	}
 	if len(names) == 0 {
@@ -119,12 +120,12 @@ func (own ownVolumes) marksOf(names []string) map[string]copies.Mark {
 		marks[name] = copies.Mark{}
 		if pvc := own.findPVC(name); pvc != nil {
 			_, directory, _ := strings.Cut(name, "/")
-			marks[name] = inventory.MarkOf(resource.DataRecordIn(pvc, directory))
+			marks[name] = inventory.MarkOf(storage.DataRecordIn(pvc, directory))
 		}
 	}
 	for i := range own.members.Items {
 		m := &own.members.Items[i]
-		if pvc := resource.PVCNameOf(m); slices.Contains(names, pvc) && marks[pvc].IsSound() {
+		if pvc := identity.PVCNameOf(m); slices.Contains(names, pvc) && marks[pvc].IsSound() {
 			marks[pvc] = ofMembers[m.Name]
 		}
 	}

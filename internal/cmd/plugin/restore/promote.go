@@ -18,10 +18,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
@@ -93,14 +93,14 @@ func (r *promoteOptions) run(ctx context.Context) error {
 	switch {
 	case c.Status.Promotion != nil:
 		return fmt.Errorf("%[1]s is already promoted: see kubectl etcd status %[1]s", c.Name)
-	case !resource.IsStandby(c):
+	case !intent.IsStandby(c):
 		return fmt.Errorf("%[1]s is not a standby: see kubectl etcd status %[1]s", c.Name)
 	case p.Reached == nil, p.Comparison == nil:
 		return fmt.Errorf("%s has no data yet: %s", c.Name, cmp.Or(p.Message, "the operator has not reported on it"))
 	}
 	p.Ended = p.Ended && r.Clock.Since(p.Reached.Time.Time) <= archive.EndLifetime // the status is stale if the operator is down
-	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), resource.OverwriteOf(c))
-	ofSpec := model.Standby{Wanted: true, TLSPending: !resource.HasReachedTLSStage(c), Paused: remote.DesiredMembers(c) == 0}
+	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), intent.OverwriteOf(c))
+	ofSpec := model.Standby{Wanted: true, TLSPending: !intent.HasReachedTLSStage(c), Paused: remote.DesiredMembers(c) == 0}
 	p.Comparison.Obstacle = cmp.Or(bootstrap.StandbyUnfitReason(ofSpec), p.Comparison.Obstacle)
 	check := bootstrap.PromotionCheck{Standby: observe.SiteOf(c), AuthOn: !p.Comparison.AuthOff}
 	p.overwritingRootSuffices = bootstrap.StandbyUnfitReason(ofSpec) == "" && check.OverwritingRootSuffices()
@@ -159,7 +159,7 @@ func (r *promoteOptions) submit(ctx context.Context, c *v1alpha2.EtcdCluster) er
 	annotated := c.DeepCopy()
 	metav1.SetMetaDataAnnotation(&annotated.ObjectMeta, v1alpha2.AnnotationPromote, string(c.UID))
 	if what := v1alpha2.Overwrite(r.overwrite); what != "" {
-		metav1.SetMetaDataAnnotation(&annotated.ObjectMeta, v1alpha2.AnnotationOverwriteAccess, resource.OverwriteRequest(c, what))
+		metav1.SetMetaDataAnnotation(&annotated.ObjectMeta, v1alpha2.AnnotationOverwriteAccess, intent.OverwriteRequest(c, what))
 	}
 	if err := r.kube.Patch(ctx, annotated, client.MergeFrom(c), cli.FieldOwner); err != nil {
 		return fmt.Errorf("promote %s: %w", c.Name, err)
@@ -218,7 +218,7 @@ func (r *promoteOptions) follow(ctx context.Context, c *v1alpha2.EtcdCluster) er
 		if c, err = remote.GetCluster(ctx, r.kube, r.key); err != nil {
 			return false, err
 		}
-		if resource.IsStandby(c) && !resource.AsksForPromotion(c) {
+		if intent.IsStandby(c) && !intent.AsksForPromotion(c) {
 			return false, fmt.Errorf("%w: run the command again", errRequestRemoved)
 		}
 		if message := status.PublishedSummary(c).Message; message != before {

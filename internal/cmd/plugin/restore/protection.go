@@ -9,6 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -28,9 +30,9 @@ const unknownAccess = "the settings of the source are unknown, and --like names 
 func (r *restoreOptions) limitToSource(ctx context.Context, model *v1alpha2.EtcdCluster) {
 	isNamesake := r.likeCluster == "" && r.snapshot.Status.ClusterUID != "" && r.snapshot.Status.ClusterUID != model.UID
 	switch {
-	case isNamesake && resource.AllowsAnonymousClients(model):
+	case isNamesake && intent.AllowsAnonymousClients(model):
 		r.requireCertificates("the snapshot is from an earlier cluster with that name, whose settings are unknown")
-	case r.cluster.Spec.ExposeWithoutAuthentication && !resource.IsPublished(r.cluster) && r.mayHaveForeignPolicy(ctx, model):
+	case r.cluster.Spec.ExposeWithoutAuthentication && !intent.IsPublished(r.cluster) && r.mayHaveForeignPolicy(ctx, model):
 		r.cluster.Spec.ExposeWithoutAuthentication = false
 		r.note("other NetworkPolicies may limit the clients of %s, and are not copied", model.Name)
 	}
@@ -40,26 +42,26 @@ func (r *restoreOptions) mayHaveForeignPolicy(ctx context.Context, c *v1alpha2.E
 	var all networkingv1.NetworkPolicyList
 	err := r.kube.List(ctx, &all, client.InNamespace(c.Namespace))
 	return err != nil || slices.ContainsFunc(all.Items, func(p networkingv1.NetworkPolicy) bool {
-		return !resource.ControlledBy(&p, c.UID) && resource.LimitsClients(&p, c, nil)
+		return !identity.ControlledBy(&p, c.UID) && resource.LimitsClients(&p, c, nil)
 	})
 }
 
 // noteMissingProtection adds notes about the default NetworkPolicy, and about the security settings that c lacks. model names the cluster
 // whose spec c has. If the data comes from that same cluster, the restore exposes nothing new, and the second note is omitted.
 func (r *restoreOptions) noteMissingProtection(c *v1alpha2.EtcdCluster, model string) {
-	if resource.StartsIsolated(c) && !r.isDrill {
-		r.note("%s", resource.IsolationNotice(c))
+	if intent.StartsIsolated(c) && !r.isDrill {
+		r.note("%s", intent.IsolationNotice(c))
 	}
 	if r.isSpecFromArchive || r.isDrill || r.isSource(model) { // warningsText covers a spec from an archive
 		return
 	}
-	hasTLS, needsCertificates := resource.WantsTLS(c, resource.ClientPlane)
+	hasTLS, needsCertificates := intent.WantsTLS(c, identity.ClientPlane)
 	var lacks risks
 	lacks.add(!hasTLS || c.Spec.TLS.Client.AcceptPlaintext, "TLS for clients")
 	lacks.add(!needsCertificates, "client certificates")
-	lacks.add(resource.HasPlaintextPeers(c), "TLS for peers")
-	lacks.add(resource.RootLoginOf(c) == "", "authentication")
-	lacks.add(c.Spec.NetworkPolicy == nil && !resource.StartsIsolated(c) && !resource.NeedsIsolation(c), "a NetworkPolicy")
+	lacks.add(intent.HasPlaintextPeers(c), "TLS for peers")
+	lacks.add(intent.RootLoginOf(c) == "", "authentication")
+	lacks.add(c.Spec.NetworkPolicy == nil && !intent.StartsIsolated(c) && !intent.NeedsIsolation(c), "a NetworkPolicy")
 	if len(lacks) > 0 {
 		r.note("%s was not compared with the source cluster. Its spec does not require: %s",
 			c.Name, strings.Join(lacks, ", "))

@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -44,10 +44,10 @@ func (r *recoverOptions) run(ctx context.Context) error {
 	if c.Status.QuorumLoss == nil && unfinishedRequest(c) == nil {
 		return r.Print(cli.Result{Text: func(p ui.Page) string { return p.ScopeCommands(noLossText(c)) }, Object: c.Status.Recovery}, r.output)
 	}
-	if resource.IsInitialRestore(c) {
+	if intent.IsInitialRestore(c) {
 		return fmt.Errorf("%[1]s is new, and is restoring its first data: see kubectl etcd status %[1]s", c.Name)
 	}
-	if resource.IsJoining(c) {
+	if intent.IsJoining(c) {
 		return fmt.Errorf(`%s is joining another etcd: start its old members again. If their data is gone, make sure that none can start, `+
 			`and first run: kubectl patch etcdclusters.%s %[1]s -n %[3]s --type=merge -p '{"spec":{"join":null}}'`,
 			c.Name, v1alpha2.GroupVersion.Group, c.Namespace)

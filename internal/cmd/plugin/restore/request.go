@@ -17,9 +17,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // This file submits, follows and cancels a recovery request. A token identifies the request, which is in one of these states:
@@ -51,7 +51,7 @@ func isInSpec(c *v1alpha2.EtcdCluster, token string) bool {
 
 // unfinishedRequest returns a copy of the pending request, or else of the running one, or nil.
 func unfinishedRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
-	switch active := resource.ActiveRecovery(c); {
+	switch active := intent.ActiveRecovery(c); {
 	case observe.UnrecordedRequest(c) != nil, active != nil && isInSpec(c, active.Request.Token):
 		return c.Spec.Recovery.DeepCopy()
 	case active != nil:
@@ -69,7 +69,7 @@ func isBeingCanceled(c *v1alpha2.EtcdCluster) bool {
 	return !isInSpec(c, r.Request.Token) || c.Spec.Recovery.Cancel
 }
 
-func isRestore(token string) bool { return strings.HasPrefix(token, string(resource.RestoreToken)) }
+func isRestore(token string) bool { return strings.HasPrefix(token, string(intent.RestoreToken)) }
 
 // patchRequest reads the cluster, lets change alter spec.recovery, and patches it. It retries on conflict.
 func (r *recoverOptions) patchRequest(ctx context.Context, change func(*v1alpha2.EtcdCluster) error) error {
@@ -93,7 +93,7 @@ func (r *recoverOptions) patchRequest(ctx context.Context, change func(*v1alpha2
 // submit fails if another request has started or finished since then, because the preview is then out of date.
 func (r *recoverOptions) submit(ctx context.Context, previewed *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) error {
 	err := r.patchRequest(ctx, func(c *v1alpha2.EtcdCluster) error {
-		otherHasRun := resource.LastRecoveryNumber(c) != resource.LastRecoveryNumber(previewed) && recoveryStatusFor(c, request.Token) == nil
+		otherHasRun := intent.LastRecoveryNumber(c) != intent.LastRecoveryNumber(previewed) && recoveryStatusFor(c, request.Token) == nil
 		if otherHasRun || isBeingCanceled(c) || !equality.Semantic.DeepEqual(unfinishedRequest(c), unfinishedRequest(previewed)) {
 			return fmt.Errorf("another request has started or finished meanwhile: see kubectl etcd status %s", c.Name)
 		}
@@ -239,8 +239,8 @@ func (r *recoverOptions) cancelRequests(ctx context.Context) error {
 
 func (r *recoverOptions) previewCancel(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	last := c.Status.Recovery
-	targetsLast := last != nil && (resource.ActiveRecovery(c) != nil || isInSpec(c, last.Request.Token))
-	if targetsLast && resource.IsIrreversible(last) {
+	targetsLast := last != nil && (intent.ActiveRecovery(c) != nil || isInSpec(c, last.Request.Token))
+	if targetsLast && intent.IsIrreversible(last) {
 		return tooLate(c)
 	}
 	err := r.CheckOnServer(func() error {
@@ -257,7 +257,7 @@ func (r *recoverOptions) previewCancel(ctx context.Context, c *v1alpha2.EtcdClus
 
 // cancelAll cancels the pending and the running request of c, whichever exist. It returns the updated cluster.
 func (r *recoverOptions) cancelAll(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
-	current, running := unfinishedRequest(c), resource.ActiveRecovery(c)
+	current, running := unfinishedRequest(c), intent.ActiveRecovery(c)
 	c, err := r.cancelOne(ctx, current)
 	if err == nil && running != nil && running.Request.Token != current.Token {
 		return r.cancelOne(ctx, &running.Request)
@@ -337,7 +337,7 @@ func (r *recoverOptions) undoCommand(ctx context.Context, c *v1alpha2.EtcdCluste
 		}
 		return restoreCommandLine(c.Name, previousData)
 	}
-	name := fmt.Sprint(c.Name, beforeRestore, resource.LastRecoveryNumber(c))
+	name := fmt.Sprint(c.Name, beforeRestore, intent.LastRecoveryNumber(c))
 	saved, err := backup.GetSnapshot(ctx, r.kube, client.ObjectKey{Namespace: c.Namespace, Name: name})
 	if err != nil || saved.Status.Phase != v1alpha2.SnapshotComplete {
 		return ""

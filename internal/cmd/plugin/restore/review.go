@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // reviewSpec prints a spec that was read from a bucket, and asks for confirmation. Anyone who can write to the bucket
@@ -100,7 +101,7 @@ func (all *risks) addNetwork(c *v1alpha2.EtcdCluster) {
 	all.addFields("other controllers may act on", map[string]bool{
 		"additionalMetadata": spec.AdditionalMetadata != nil, "clientService.annotations": len(service.Annotations) > 0,
 	})
-	all.add(spec.NetworkPolicy == nil && !resource.StartsIsolated(c),
+	all.add(spec.NetworkPolicy == nil && !intent.StartsIsolated(c),
 		"there is no networkPolicy, so Pods of all namespaces may be able to connect")
 	policy := cmp.Or(spec.NetworkPolicy, &v1alpha2.NetworkPolicySpec{})
 	isOutside := func(p v1alpha2.NetworkPeer) bool { return p.Namespace+p.CIDR != "" || p.NamespaceLabels != nil }
@@ -109,13 +110,13 @@ func (all *risks) addNetwork(c *v1alpha2.EtcdCluster) {
 }
 
 func (all *risks) addAccess(c *v1alpha2.EtcdCluster) {
-	hasTLS, needsCertificates := resource.WantsTLS(c, resource.ClientPlane)
+	hasTLS, needsCertificates := intent.WantsTLS(c, identity.ClientPlane)
 	if hasTLS && c.Spec.TLS.Client.AcceptPlaintext {
 		hasTLS = false
 		needsCertificates = false
 	}
 	all.add(!hasTLS, "clients connect without TLS")
-	all.add(resource.HasPlaintextPeers(c), "members connect to each other without TLS, so port 2380 exposes the data")
+	all.add(intent.HasPlaintextPeers(c), "members connect to each other without TLS, so port 2380 exposes the data")
 	auth := cmp.Or(c.Spec.Auth, &v1alpha2.AuthSpec{})
 	all.add(!auth.Enabled && !needsCertificates, "authentication is off: clients need neither a password nor a certificate")
 	all.add(!auth.Enabled && needsCertificates, "authentication is off: each client with a certificate may read and write all keys")
@@ -132,7 +133,7 @@ func (all *risks) addAccess(c *v1alpha2.EtcdCluster) {
 	}
 	all.add(len(users) > 0, "these users get access: %s", strings.Join(users, ", "))
 	var applications []string
-	for _, a := range resource.Applications(c) {
+	for _, a := range intent.Applications(c) {
 		applications = append(applications, a.Namespace+" as "+a.CommonName)
 	}
 	all.addNames("other namespaces get client certificates", applications)
@@ -151,8 +152,8 @@ func (all *risks) addTrust(tls *v1alpha2.EtcdClusterTLS) {
 }
 
 func (all *risks) addPods(spec *v1alpha2.EtcdClusterSpec) {
-	all.addNames("members may run other code", resource.FieldsWithRisk(spec, resource.RunsCode))
-	all.addNames("Pods get the identity and cloud credentials of a ServiceAccount", resource.FieldsWithRisk(spec, resource.GrantsIdentity))
-	all.addNames("the spec chooses the nodes and disks that get the data", resource.FieldsWithRisk(spec, resource.PlacesData))
+	all.addNames("members may run other code", intent.FieldsWithRisk(spec, intent.RunsCode))
+	all.addNames("Pods get the identity and cloud credentials of a ServiceAccount", intent.FieldsWithRisk(spec, intent.GrantsIdentity))
+	all.addNames("the spec chooses the nodes and disks that get the data", intent.FieldsWithRisk(spec, intent.PlacesData))
 	all.add(spec.Options != nil && spec.Options.LogLevel == "debug", "options.logLevel is debug, so keys appear in the logs")
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/resource/settings"
 )
 
@@ -20,8 +20,8 @@ func TestEveryFieldOfARecordedSpecIsReviewed(t *testing.T) {
 		"verticalAutoscaling", "deletionProtection", "memberReplacement", "updateStrategy", "progressDeadlineSeconds",
 	}
 	reviewed := slices.Concat(withOwnWarnings, neverRestored, harmless)
-	for _, f := range resource.MemberFields {
-		if slices.Contains([]resource.Risk{resource.NoRisk, resource.RunsCode, resource.PlacesData, resource.GrantsIdentity}, f.Risk) {
+	for _, f := range intent.MemberFields {
+		if slices.Contains([]intent.Risk{intent.NoRisk, intent.RunsCode, intent.PlacesData, intent.GrantsIdentity}, f.Risk) {
 			reviewed = append(reviewed, f.Name)
 		}
 	}

@@ -10,6 +10,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -29,7 +32,7 @@ func (r *recoverOptions) warnAboutSELinux(ctx context.Context, preview *recovery
 	if warning == "" {
 		return nil
 	}
-	if resource.HasDataSource(preview.request) && len(podsOnVolumes(pods, preview.request.Volumes)) == 0 && err == nil {
+	if intent.HasDataSource(preview.request) && len(podsOnVolumes(pods, preview.request.Volumes)) == 0 && err == nil {
 		warning += " The operator does that only if it gets no new volume."
 	}
 	if isAvailable(c) && !preview.alreadyRequested {
@@ -64,7 +67,7 @@ func seLinuxWarning(pods []*corev1.Pod, listError error) string {
 
 func membersWithoutLevel(ctx context.Context, kube client.Reader, namespace string, cluster types.UID) (found []*corev1.Pod, _ error) {
 	var pods corev1.PodList
-	if err := kube.List(ctx, &pods, client.InNamespace(namespace), client.MatchingLabels(resource.MemberPodLabels(cluster))); err != nil {
+	if err := kube.List(ctx, &pods, client.InNamespace(namespace), client.MatchingLabels(identity.MemberPodLabels(cluster))); err != nil {
 		return nil, err
 	}
 	for i := range pods.Items {
@@ -85,7 +88,7 @@ func podsOnVolumes(pods []*corev1.Pod, volumes []string) []*corev1.Pod {
 	return slices.DeleteFunc(slices.Clone(pods), func(pod *corev1.Pod) bool {
 		return !slices.ContainsFunc(volumes, func(volume string) bool {
 			pvc, _, _ := strings.Cut(volume, "/")
-			return slices.Contains(resource.PVCsOf(pod), pvc)
+			return slices.Contains(memberpod.PVCsOf(pod), pvc)
 		})
 	})
 }

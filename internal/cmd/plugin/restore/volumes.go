@@ -15,9 +15,10 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/inventory"
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 const volumesHelp = `"--from volumes" uses the retained PVCs of a deleted cluster with the same name, and "--from volume/PVC,PVC" any
@@ -55,7 +56,7 @@ func (r *restoreOptions) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	}
 	names := pvcNames(r.volumes)
 	r.note("the operator copies the newest data on %s, without modifying the source", strings.Join(names, ", "))
-	if last, _ := lastVolumes(all, members.Items, resource.ClusterNameOf(&r.volumes[0])); len(last) > len(names) {
+	if last, _ := lastVolumes(all, members.Items, storage.ClusterNameOf(&r.volumes[0])); len(last) > len(names) {
 		r.note("newer writes may be on a PVC that you omitted; the cluster last used %s", strings.Join(pvcNames(last), ", "))
 	}
 	marks := map[string]copies.Mark{}
@@ -73,9 +74,9 @@ func (r *restoreOptions) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 func (r *restoreOptions) checkVolumeUsers(members []v1alpha2.EtcdMember, names []string) error {
 	for i := range members {
 		m := &members[i]
-		pvc := resource.PVCNameOf(m)
+		pvc := identity.PVCNameOf(m)
 		switch {
-		case !slices.Contains(names, pvc), resource.IsCopiedMember(m):
+		case !slices.Contains(names, pvc), identity.IsCopiedMember(m):
 		case metav1.GetControllerOf(m) != nil:
 			return fmt.Errorf("%s belongs to a member of EtcdCluster %s: restore a snapshot of that, or wait until its deletion is complete",
 				pvc, m.Spec.ClusterName)
@@ -95,11 +96,11 @@ func lastVolumes(
 ) ([]corev1.PersistentVolumeClaim, error) {
 	var own []*corev1.PersistentVolumeClaim
 	for i := range all {
-		if resource.ClusterNameOf(&all[i]) == cluster {
+		if storage.ClusterNameOf(&all[i]) == cluster {
 			own = append(own, &all[i])
 		}
 	}
-	groups := resource.GroupByCluster(own)
+	groups := storage.GroupByCluster(own)
 	switch {
 	case len(groups) == 0:
 		return nil, fmt.Errorf("there is no retained PVC of a cluster named %s: name others with --from volume/PVC", cluster)
@@ -107,7 +108,7 @@ func lastVolumes(
 		return nil, fmt.Errorf("the PVCs of the last members of %s are gone, but others have data. Choose one:\n%s",
 			cluster, volumeChoices(groups, members))
 	}
-	groups = slices.DeleteFunc(groups, func(v resource.ClusterVolumes) bool { return !v.OfLastMembers })
+	groups = slices.DeleteFunc(groups, func(v storage.ClusterVolumes) bool { return !v.OfLastMembers })
 	if len(groups) > 1 {
 		return nil, fmt.Errorf("%d clusters with the name %s have volumes, and a later one may have started empty. Choose one:\n%s",
 			len(groups), cluster, volumeChoices(groups, members))
@@ -115,7 +116,7 @@ func lastVolumes(
 	return namedVolumes(all, groups[0].Newest)
 }
 
-func volumeChoices(groups []resource.ClusterVolumes, members []v1alpha2.EtcdMember) string {
+func volumeChoices(groups []storage.ClusterVolumes, members []v1alpha2.EtcdMember) string {
 	var choices []string
 	for _, g := range groups {
 		choices = append(choices, fmt.Sprintf("created %s, %s: --from %s%s",
@@ -129,7 +130,7 @@ func volumeChoices(groups []resource.ClusterVolumes, members []v1alpha2.EtcdMemb
 func useOf(pvcs []string, members []v1alpha2.EtcdMember) string {
 	for i := range members {
 		switch m := &members[i]; {
-		case !slices.Contains(pvcs, resource.PVCNameOf(m)), resource.IsCopiedMember(m):
+		case !slices.Contains(pvcs, identity.PVCNameOf(m)), identity.IsCopiedMember(m):
 		case metav1.GetControllerOf(m) != nil:
 			return "in use by the current cluster"
 		default:
@@ -170,7 +171,7 @@ func (r *restoreOptions) specForVolumes() error {
 	spec, pvc := &r.cluster.Spec, r.volumes[0].Spec
 	spec.Storage.Size = *pvc.Resources.Requests.Storage()
 	spec.Storage.StorageClassName = pvc.StorageClassName
-	spec.Storage.VolumeAttributesClassName = resource.AttributesClassOf(&r.volumes[0])
+	spec.Storage.VolumeAttributesClassName = storage.AttributesClassOf(&r.volumes[0])
 	r.note("the cluster has 3 members and no deletionProtection, and will not manage the users in the data: " +
 		"if you have the old manifest, apply it before this command")
 	r.requireCertificates("the data may have authentication enabled")

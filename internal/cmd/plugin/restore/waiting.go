@@ -13,9 +13,9 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/bootstrap"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // A new EtcdCluster does not bootstrap if there are signs of earlier data, such as retained PVCs. It waits until a user chooses
@@ -24,7 +24,7 @@ import (
 // dispatch chooses the kind of restore. A cluster that waits for its initial data has no data to replace, so --in-place is ignored.
 func (r *restoreOptions) dispatch(ctx context.Context) error {
 	switch waiting := r.waitingCluster(ctx); {
-	case waiting != nil && r.confirmation.cancel && resource.AwaitsInitialRestore(waiting):
+	case waiting != nil && r.confirmation.cancel && intent.AwaitsInitialRestore(waiting):
 		return fmt.Errorf("%s has no data of its own to go back to: choose other data with --from, or delete the EtcdCluster", waiting.Name)
 	case waiting != nil && !r.confirmation.cancel && !r.point.standby:
 		r.inPlace = false
@@ -45,7 +45,7 @@ func (r *restoreOptions) waitingCluster(ctx context.Context) *v1alpha2.EtcdClust
 	}
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
 	isUndecided := ready != nil && bootstrap.AwaitsInitialDataChoice(ready.Reason)
-	if !isUndecided && !resource.AwaitsInitialRestore(c) {
+	if !isUndecided && !intent.AwaitsInitialRestore(c) {
 		return nil
 	}
 	return c
@@ -60,7 +60,7 @@ func (r *restoreOptions) bootstrapWaitingCluster(ctx context.Context, waiting *v
 	if err != nil {
 		return err
 	}
-	r.cluster.Spec.Version = cmp.Or(r.version, resource.WantedVersion(waiting))
+	r.cluster.Spec.Version = cmp.Or(r.version, intent.WantedVersion(waiting))
 	if err := cmp.Or(r.checkVersion(), r.checkFileFits(waiting)); err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func (r *restoreOptions) setInitialData(ctx context.Context, seen *v1alpha2.Etcd
 		if err := r.kube.Get(ctx, client.ObjectKeyFromObject(seen), c); err != nil {
 			return err
 		}
-		if c.UID != seen.UID || resource.HasBootstrapStarted(c) {
+		if c.UID != seen.UID || intent.HasBootstrapStarted(c) {
 			return errors.New("it has started or was replaced meanwhile")
 		}
 		trial := c.DeepCopy() // validate the source with a dry run of the spec, because annotations are not validated
@@ -123,7 +123,7 @@ func (r *restoreOptions) setInitialData(ctx context.Context, seen *v1alpha2.Etcd
 			return err
 		}
 		decided := c.DeepCopy()
-		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, resource.InitialDataRequest(c, from, r.version))
+		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, intent.InitialDataRequest(c, from, r.version))
 		if r.changesVersion(c) {
 			decided.Spec.Version = r.version
 		}

@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -22,7 +24,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 	"github.com/cozystack/etcd-operator/internal/reasons"
-	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
 
@@ -81,21 +82,21 @@ func expectedInstead(reported, computed Summary) *Summary {
 // Recorded returns the status that the operator has recorded in the EtcdCluster.
 func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 	st := &c.Status
-	secured := resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSPlain
+	secured := intent.StageOf(c, identity.ClientPlane) != v1alpha2.TLSPlain
 	if len(st.Members) == 0 && st.ClusterID == "" { // no member exists yet, and the first ones start as the spec says
-		secured, _ = resource.WantsTLS(c, resource.ClientPlane)
+		secured, _ = intent.WantsTLS(c, identity.ClientPlane)
 	}
 	s := Cluster{
 		APIVersion: cli.Schema, Kind: "ClusterStatus",
 		Name: c.Name, Namespace: c.Namespace,
 		Source: FromStatus, StatusAgeSeconds: statusAgeSeconds(c, now),
 		MembersDesired: remote.DesiredMembers(c), MembersReady: int(st.ReadyMembers),
-		Version: cmp.Or(st.Version, resource.WantedVersion(c)), ClusterID: st.ClusterID, Leader: st.Leader,
-		Endpoint: resource.ServiceURL(c, secured), Access: accessOf(c),
+		Version: cmp.Or(st.Version, intent.WantedVersion(c)), ClusterID: st.ClusterID, Leader: st.Leader,
+		Endpoint: intent.ServiceURL(c, secured), Access: accessOf(c),
 		Operator: PublishedSummary(c),
 		Recovery: observe.SummarizeRequest(c), Standby: st.Standby,
-		SplitBrain: resource.MessageWith(c, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns),
-		AccessKept: resource.MessageWith(c, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept),
+		SplitBrain: intent.MessageWith(c, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns),
+		AccessKept: intent.MessageWith(c, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept),
 		Members:    []Member{}, Spare: recordedSpare(st),
 	}
 	if last := st.LastSnapshot; last != nil {
@@ -104,11 +105,11 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 			Revision: last.Revision, Verified: last.Verified,
 		}
 	}
-	missing := resource.MessageWith(c, v1alpha2.ConditionTLSReady, v1alpha2.ReasonSecretMissing)
+	missing := intent.MessageWith(c, v1alpha2.ConditionTLSReady, v1alpha2.ReasonSecretMissing)
 	if missing != "" && !strings.Contains(s.Operator.Message, missing) { // the operator reports only what is most urgent
 		s.Notes = append(s.Notes, missing)
 	}
-	if withheld := resource.MessageWith(c, v1alpha2.ConditionUpgradeReady, reasons.DowngradeNotAllowed); withheld != "" {
+	if withheld := intent.MessageWith(c, v1alpha2.ConditionUpgradeReady, reasons.DowngradeNotAllowed); withheld != "" {
 		s.Notes = append(s.Notes, withheld)
 	}
 	s.Backup = backupOf(c, now)
@@ -132,7 +133,7 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		}
 	}
 	s.Quorum = quorumOf(voters, healthy)
-	s.Rollout = recordedRollout(resource.WithWantedVersion(c), s.Operator)
+	s.Rollout = recordedRollout(intent.WithWantedVersion(c), s.Operator)
 	s.Patches = describePatches(c, now)
 	s.Health = recordedHealth(c, len(s.Alarms) > 0, s.Operator.Summary)
 	s.Slow = recordedSlowness(c)
@@ -150,7 +151,7 @@ func quorumOf(voters, healthy int) Quorum {
 }
 
 func configuredQuota(c *v1alpha2.EtcdCluster) int64 {
-	return resource.Quota(c.Spec.Options, resource.NewVolumeSize(c))
+	return intent.Quota(c.Spec.Options, intent.NewVolumeSize(c))
 }
 
 // statusAgeSeconds returns the age of the recorded status. The API server keeps the time of its last change in managedFields.

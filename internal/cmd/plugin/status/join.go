@@ -6,8 +6,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Join is the progress of joining a running etcd, as the operator last saw it.
@@ -22,14 +22,14 @@ type Join struct {
 
 // setJoin adds a join in progress to the status, and counts the external voters in the quorum.
 func (s *Cluster) setJoin(c *v1alpha2.EtcdCluster) {
-	if !resource.IsJoining(c) {
+	if !intent.IsJoining(c) {
 		return
 	}
 	stage := c.Spec.Join.Stage
 	s.Join = &Join{
 		Stage:    string(stage),
 		Reached:  c.Status.Join != nil && c.Status.Join.Reached == stage,
-		External: resource.ListedExternalMembers(c),
+		External: intent.ListedExternalMembers(c),
 	}
 	voters, healthy := s.Quorum.Voters, s.Quorum.Healthy
 	for _, m := range s.Join.External {

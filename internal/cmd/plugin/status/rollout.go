@@ -5,10 +5,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // RolloutPhase is the phase of a rollout, in one word.
@@ -59,7 +59,7 @@ const (
 func recordedRollout(c *v1alpha2.EtcdCluster, published Operator) *Rollout {
 	r := &Rollout{
 		Updated: int(c.Status.UpdatedMembers), Members: len(c.Status.Members),
-		FromVersion: c.Status.Version, ToVersion: resource.WantedVersion(c),
+		FromVersion: c.Status.Version, ToVersion: intent.WantedVersion(c),
 	}
 	if r.Updated >= r.Members || remote.DesiredMembers(c) == 0 {
 		return nil
@@ -127,7 +127,7 @@ func PendingChanges(c *v1alpha2.EtcdCluster, m *observe.Member) []string {
 	if m.Object.Spec.Removal != nil {
 		return nil
 	}
-	d := resource.Differences(c, m.Object, true)
+	d := intent.Differences(c, m.Object, true)
 	return slices.Concat(d.Restart, d.Grow, d.Replace)
 }
 
@@ -139,7 +139,7 @@ func (r *Rollout) setPhase(c *v1alpha2.EtcdCluster, published Operator) {
 	}
 	if s := c.Status.Rollout; s != nil {
 		r.Checks = slices.Clone(s.Checks)
-		if f := s.Failed; f != nil && f.Template == resource.TemplateHash(resource.Template(c)) {
+		if f := s.Failed; f != nil && f.Template == intent.TemplateHash(intent.Template(c)) {
 			r.Failed = f.DeepCopy()
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // RolloutProgress is the state of a rollout for a command that waits for it.
@@ -23,7 +23,7 @@ type RolloutProgress struct {
 
 // RolloutOutcome describes the progress of a rollout. It returns an error if the rollout needs manual action.
 func RolloutOutcome(c *v1alpha2.EtcdCluster) (RolloutProgress, error) {
-	c = resource.WithWantedVersion(c)
+	c = intent.WithWantedVersion(c)
 	o := PublishedSummary(c)
 	r := recordedRollout(c, o)
 	unobserved := RolloutProgress{Unobserved: true, Text: "waiting for the operator to see the change"}
@@ -59,9 +59,9 @@ func isStaleFailure(c *v1alpha2.EtcdCluster, o Operator) bool {
 	case r == nil:
 		return false
 	case r.Failed != nil:
-		return r.Failed.Template != resource.TemplateHash(resource.Template(c))
+		return r.Failed.Template != intent.TemplateHash(intent.Template(c))
 	}
-	return o.Reason == v1alpha2.ReasonRehearsalFailed && r.Rehearsal != nil && r.Rehearsal.Template != resource.StartupCheckHash(c)
+	return o.Reason == v1alpha2.ReasonRehearsalFailed && r.Rehearsal != nil && r.Rehearsal.Template != intent.StartupCheckHash(c)
 }
 
 // isRolloutRecorded reports whether the operator has recorded that all members got the requested settings. If the restart

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // Commands returns the commands of this package.
@@ -50,7 +50,7 @@ that allows it.
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			to = strings.TrimPrefix(to, "v")
-			r.change = func(c *v1alpha2.EtcdCluster) { resource.RequestVersion(c, to) }
+			r.change = func(c *v1alpha2.EtcdCluster) { intent.RequestVersion(c, to) }
 			r.question = "Change the version to " + to + "?"
 			return r.run(cmd.Context(), args[0])
 		},

@@ -13,12 +13,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/plan/upgrade"
-	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Proposal is the output of "upgrade" and "restart" before they change anything. It describes what the
@@ -219,8 +219,8 @@ func outageReason(observed model.Cluster, order []MemberUpdate) string {
 func podStartTime(s *observe.State) time.Duration {
 	var took []time.Duration
 	for _, m := range s.Members {
-		if c := resource.EtcdStatus(m.Pod); c != nil && c.RestartCount == 0 && c.State.Running != nil && m.Pod.Status.StartTime != nil &&
-			!resource.Restores(m.Pod) {
+		if c := memberpod.EtcdStatus(m.Pod); c != nil && c.RestartCount == 0 && c.State.Running != nil && m.Pod.Status.StartTime != nil &&
+			!memberpod.Restores(m.Pod) {
 			took = append(took, c.State.Running.StartedAt.Sub(m.Pod.Status.StartTime.Time))
 		}
 	}

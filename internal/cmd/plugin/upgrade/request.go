@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
-	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // rolloutOptions holds the flags and clients of "upgrade" or "restart".
@@ -174,8 +174,8 @@ func (r *rolloutOptions) readChanged(ctx context.Context, c *v1alpha2.EtcdCluste
 	case err != nil:
 		return fmt.Errorf("get EtcdCluster: %w", err)
 	}
-	c.Spec.Version = resource.WantedVersion(c)
-	resource.AnnotateRestart(c)
+	c.Spec.Version = intent.WantedVersion(c)
+	intent.AnnotateRestart(c)
 	desired := c.DeepCopy()
 	r.change(desired)
 	if !equality.Semantic.DeepEqual(c, desired) {

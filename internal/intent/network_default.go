@@ -1,0 +1,53 @@
+package intent
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
+)
+
+// A new cluster whose clients need neither a certificate nor a password gets a default NetworkPolicy. It limits etcd's client and peer
+// ports to the cluster's namespace and the operator. The controller network writes it.
+
+// AllowsAnonymousClients reports whether the spec lets clients connect with neither a certificate nor a password.
+func AllowsAnonymousClients(c *v1alpha2.EtcdCluster) bool {
+	_, mutual := WantsTLS(c, identity.ClientPlane)
+	return RootLoginOf(c) == "" && (!mutual || c.Spec.TLS.Client.AcceptPlaintext)
+}
+
+// NeedsIsolation reports whether only a NetworkPolicy protects the data of c: the default one, unless there is another.
+func NeedsIsolation(c *v1alpha2.EtcdCluster) bool {
+	return c.Status.DefaultNetworkPolicy && !c.Spec.ExposeWithoutAuthentication && AllowsAnonymousClients(c)
+}
+
+// AwaitedPolicy returns the condition NetworkPolicyReady while a cluster that needs isolation has no policy yet, otherwise nil.
+func AwaitedPolicy(c *v1alpha2.EtcdCluster) *metav1.Condition {
+	unwritten := []string{v1alpha2.ReasonPoliciesPending, v1alpha2.ReasonPolicyRefused, v1alpha2.ReasonNameTaken}
+	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady)
+	if ready == nil || !NeedsIsolation(c) || !slices.Contains(unwritten, ready.Reason) {
+		return nil
+	}
+	return ready
+}
+
+// StartsIsolated reports whether a cluster that has not bootstrapped yet will get the default policy.
+func StartsIsolated(c *v1alpha2.EtcdCluster) bool {
+	isNew := !HasBootstrapStarted(c) && c.Spec.Join == nil
+	return isNew && AllowsAnonymousClients(c) && !c.Spec.ExposeWithoutAuthentication && c.Spec.NetworkPolicy == nil
+}
+
+// IsolationNotice describes the default policy in the plan of a command.
+func IsolationNotice(c *v1alpha2.EtcdCluster) string {
+	return "clients need neither a certificate nor a password, so a NetworkPolicy admits only those in namespace " + c.Namespace +
+		", unless policies of your own decide that: to admit others, set tls.client or exposeWithoutAuthentication"
+}
+
+// ExposesWithoutAuthentication returns the value of spec.exposeWithoutAuthentication that gives a new cluster the access of c.
+func ExposesWithoutAuthentication(c *v1alpha2.EtcdCluster) bool {
+	isExempt := HasBootstrapStarted(c) && !c.Status.DefaultNetworkPolicy && c.Spec.NetworkPolicy == nil
+	return c.Spec.ExposeWithoutAuthentication || (AllowsAnonymousClients(c) && (IsPublished(c) || isExempt))
+}
