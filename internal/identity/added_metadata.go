@@ -76,6 +76,7 @@ func withoutKeys(all map[string]string, keys ...string) map[string]string {
 	return rest
 }
 
+// MergeMaps returns labels or annotations with the desired entries added. It does not change actual.
 func MergeMaps(actual, desired map[string]string) map[string]string {
 	if len(desired) == 0 {
 		return actual
@@ -111,6 +112,7 @@ func UntrackedMeta(namespace, name string, own map[string]string, add *v1alpha2.
 	return meta
 }
 
+// EncodeJSON returns a plain struct as the value of an annotation.
 func EncodeJSON(value any) string {
 	text, err := json.Marshal(value)
 	if err != nil { // plain structs can always be encoded

@@ -98,6 +98,7 @@ func AsLabel(text string) string {
 	return text
 }
 
+// ComponentSuccessor marks the Pod and the PVC of a recovery's first new member, until that has an EtcdMember.
 const ComponentSuccessor = "successor"
 
 // IsSuccessor reports whether a Pod or a PVC was created for a successor, and is not a member's yet.

@@ -84,10 +84,12 @@ func HostOf(m *v1alpha2.EtcdMember) string {
 	return HostUnder(HeadlessServiceOfMember(m), m.Name, m.Namespace)
 }
 
+// HeadlessServiceOfMember returns the name of the Service that gives m its DNS name.
 func HeadlessServiceOfMember(m *v1alpha2.EtcdMember) string {
 	return cmp.Or(m.Spec.HeadlessService, HeadlessServiceName(m.Spec.ClusterName))
 }
 
+// HostUnder returns the DNS name that a headless Service gives a member.
 func HostUnder(service, member, namespace string) string {
 	return fmt.Sprintf("%s.%s.%s.svc", member, service, namespace)
 }
@@ -116,6 +118,7 @@ func MetricsURL(m *v1alpha2.EtcdMember) string {
 	return fmt.Sprintf("http://%s:%d", HostOf(m), MetricsPort)
 }
 
+// Scheme returns the scheme of etcd's URLs, with or without TLS.
 func Scheme(tls bool) string {
 	if tls {
 		return "https"
@@ -152,6 +155,7 @@ func ClusterTokenOf(c *v1alpha2.EtcdCluster) string {
 	return ClusterToken(c.Namespace, c.Name, c.UID)
 }
 
+// SchemeOf returns the scheme of a URL.
 func SchemeOf(url string) string {
 	before, _, _ := strings.Cut(url, "://")
 	return before
@@ -168,6 +172,7 @@ func ShortenName(name string, maxLength int) string {
 	return strings.TrimRight(name[:maxLength-9], "-.") + "-" + Digest(name, 8)
 }
 
+// Digest returns the first characters of the SHA-256 sum of text, for use in a name.
 func Digest(text string, length int) string {
 	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:])[:length]
@@ -182,6 +187,7 @@ func OperatorRootName(cluster string) string { return cluster + "-operator-root"
 // DefaultPolicyName returns the name of a cluster's default NetworkPolicy.
 func DefaultPolicyName(cluster string) string { return cluster + "-" + DefaultPolicySuffix }
 
+// DefaultPolicySuffix ends the name of a cluster's default NetworkPolicy.
 const DefaultPolicySuffix = "default"
 
 // SplitBrainDetectorName returns the name of the Pod with which a promoted cluster watches the archive of its former primary.

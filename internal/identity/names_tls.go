@@ -42,4 +42,5 @@ func OperatorClientName(cluster string) string { return cluster + "-operator-tls
 // certificate. The Certificates and Secrets of cert-manager for the members are named LeafName(cluster, plane).
 func IssuedClientName(cluster string) string { return cluster + "-operator-client-tls" }
 
+// TrustFile is the key of a CA bundle in a ConfigMap or a Secret.
 const TrustFile = "ca.crt"

@@ -24,6 +24,7 @@ func NodeLossGracePeriod(c *v1alpha2.EtcdCluster) time.Duration {
 	return 5 * time.Minute
 }
 
+// InMemory reports whether m keeps its data in memory, and has no PVC.
 func InMemory(m *v1alpha2.EtcdMember) bool {
 	return m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 }

@@ -157,8 +157,13 @@ func ApplyFields(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, selected field
 // fieldFilter selects rows of MemberFields.
 type fieldFilter func(MemberField) bool
 
-func AllFields(MemberField) bool       { return true }
+// AllFields selects every row of MemberFields.
+func AllFields(MemberField) bool { return true }
+
+// ForMemberPods selects the settings that are copied into a member's Pod.
 func ForMemberPods(f MemberField) bool { return f.Pods != Translated }
+
+// ForHelperPods selects the settings that are copied into all other Pods too.
 func ForHelperPods(f MemberField) bool { return f.Pods == AllPods }
 
 func ofClass(class Class) fieldFilter {

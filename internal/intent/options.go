@@ -29,6 +29,7 @@ type Option struct {
 }
 
 const (
+	// Experimental is the prefix that some flags have in etcd 3.5.
 	Experimental = "experimental-"
 	absent       = "-"
 )

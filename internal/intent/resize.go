@@ -24,6 +24,7 @@ type Resize struct {
 	Refusal string    `json:"refusal,omitempty"`
 }
 
+// RecordedResize returns the resize that m records, whichever Pod it was for.
 func RecordedResize(m *v1alpha2.EtcdMember) (r Resize, found bool) {
 	text := m.Annotations[v1alpha2.AnnotationResize]
 	found = text != "" && json.Unmarshal([]byte(text), &r) == nil
@@ -46,12 +47,14 @@ func ReopenResize(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
 	}
 }
 
+// FieldsWith returns r.Fields, and the requests and limits that m sets now.
 func (r Resize) FieldsWith(m *v1alpha2.EtcdMember) []string {
 	all := slices.AppendSeq(slices.Clone(r.Fields), maps.Keys(ResizableFields(WithDefaultRequests(m.Spec.Resources))))
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
+// ResizableFields returns CPU and memory by their paths, such as "limits.cpu".
 func ResizableFields(r corev1.ResourceRequirements) map[string]int64 {
 	fields := map[string]int64{}
 	for prefix, list := range map[string]corev1.ResourceList{"requests.": r.Requests, "limits.": r.Limits} {
@@ -76,6 +79,7 @@ func DiffersOnlyInSize(a, b corev1.ResourceRequirements) bool {
 	return equality.Semantic.DeepEqual(a, b)
 }
 
+// WithSize returns has with the CPU and memory of desired.
 func WithSize(has, desired corev1.ResourceList) corev1.ResourceList {
 	list := corev1.ResourceList{}
 	maps.Copy(list, has)

@@ -33,6 +33,7 @@ func RaiseMemory(r, other corev1.ResourceRequirements) corev1.ResourceRequiremen
 	return WithMemory(r, other)
 }
 
+// WithMemory returns r with the memory request and limit of other.
 func WithMemory(r, other corev1.ResourceRequirements) corev1.ResourceRequirements {
 	r = WithDefaultRequests(r)
 	r.Requests = withMemoryOf(r.Requests, other.Requests)

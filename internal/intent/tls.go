@@ -131,6 +131,7 @@ func DesiredPeerURLOf(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) string {
 	return PeerURLWith(m, peersRequireTLS(c))
 }
 
+// PeerURLWith returns the peer URL of m with or without TLS. Its host and port stay.
 func PeerURLWith(m *v1alpha2.EtcdMember, secured bool) string {
 	if _, address, known := strings.Cut(m.Spec.PeerURL, "://"); known {
 		return identity.Scheme(secured) + "://" + address

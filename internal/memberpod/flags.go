@@ -15,11 +15,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
+// Flags of etcd, as they begin an argument.
 const (
 	DataDirFlag     = "--data-dir="
 	ListenPeersFlag = "--listen-peer-urls="
 )
 
+// PeerURLFlag begins the argument with the URL at which other members reach etcd.
 const PeerURLFlag = "--initial-advertise-peer-urls="
 
 // HasOldPeerURL reports whether a Pod was started with another peer URL than m has now.
@@ -28,6 +30,7 @@ func HasOldPeerURL(pod *corev1.Pod, m *v1alpha2.EtcdMember) bool {
 	return url != "" && url != m.Spec.PeerURL
 }
 
+// ListenForClientsFlag begins the argument with the URLs at which etcd serves clients.
 const ListenForClientsFlag = "--listen-client-urls="
 
 // etcdCommand returns the command line of etcd in a member's Pod. If the launcher starts etcd, that is its arguments after "--".

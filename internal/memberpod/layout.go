@@ -58,6 +58,7 @@ func RunsEtcdImage(container string) bool {
 	return slices.Contains([]string{EtcdContainer, AuthContainer, SettingsContainer, DataContainer}, container)
 }
 
+// EtcdContainerOf returns the etcd container of a member's Pod, or the zero Container.
 func EtcdContainerOf(pod *corev1.Pod) corev1.Container {
 	if i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == EtcdContainer }); i >= 0 {
 		return pod.Spec.Containers[i]
@@ -82,6 +83,7 @@ func isOnVolume(pod *corev1.Pod) bool {
 	})
 }
 
+// DataContainer is the init container in which etcd opens the data that a successor has restored.
 const DataContainer = "check-data"
 
 // Paths and volumes of certificates in a member's container.

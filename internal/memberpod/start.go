@@ -24,7 +24,10 @@ const (
 	GrantAdopted Grant = "adopted"
 )
 
-func GrantArg(g Grant) string     { return "--grant=" + string(g) }
+// GrantArg returns the launcher's argument for a grant.
+func GrantArg(g Grant) string { return "--grant=" + string(g) }
+
+// VolumeArg returns the launcher's argument that names the UID of the member's volume.
 func VolumeArg(uid string) string { return "--volume=" + uid }
 
 // HoldsGrant reports whether a Pod was created with a grant. It reads the arguments, because the launcher uses them and
@@ -58,6 +61,7 @@ func RemoveGate(pod *corev1.Pod) {
 
 func isFirstStart(g corev1.PodSchedulingGate) bool { return g.Name == v1alpha2.GateFirstStart }
 
+// The restore of fetched data.
 const (
 	RestoreArg       = "--restore="
 	RestoreAgentPath = task.ScratchRoot + "/restore-agent"

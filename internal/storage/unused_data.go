@@ -66,6 +66,7 @@ func DirectoryOf(pvc metav1.Object) string {
 	return path.Join(annotations[v1alpha2.AnnotationSubdirectory], cmp.Or(annotations[v1alpha2.AnnotationDataDirectory], path.Base(DataDir)))
 }
 
+// Subdirectory returns the name of the data directory of the member with this ordinal, on a reused volume.
 func Subdirectory(ordinal int64) string { return fmt.Sprintf("member-%d", ordinal) }
 
 // SharedDirectory returns the data directory of the member with this ordinal, on a reused volume.
@@ -123,6 +124,8 @@ func PreviousData(pvcs []corev1.PersistentVolumeClaim) (names []string, setAside
 	return names, setAsideAt
 }
 
+// DataRoot is where a member's container mounts its volume.
 const DataRoot = "/var/lib/etcd"
 
+// DataDir is the usual data directory of etcd.
 const DataDir = DataRoot + "/data"
