@@ -153,10 +153,8 @@ linters:
           list-mode: strict
           files: ["**/internal/plan/*.go", "**/internal/plan/**/*.go", "**/internal/quorum/*.go", "**/internal/etcdversion/*.go", "!$test"]
           allow: [cmp, encoding/binary, errors, fmt, hash/crc32, iter, maps, math, path, regexp, slices, sort, strconv, strings, time, unicode,
-            github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/progress,
-            github.com/cozystack/etcd-operator/internal/plan$, github.com/cozystack/etcd-operator/internal/plan/compaction,
-            github.com/cozystack/etcd-operator/internal/plan/copies, github.com/cozystack/etcd-operator/internal/paging,
-            github.com/cozystack/etcd-operator/internal/plan/fitness, github.com/cozystack/etcd-operator/internal/etcdversion,
+            github.com/cozystack/etcd-operator/internal/plan, github.com/cozystack/etcd-operator/internal/quorum,
+            github.com/cozystack/etcd-operator/internal/paging, github.com/cozystack/etcd-operator/internal/etcdversion,
             github.com/cozystack/etcd-operator/internal/reasons]
         pki:
           list-mode: strict
@@ -164,7 +162,8 @@ linters:
           allow: [$gostd, github.com/cozystack/etcd-operator/internal/textfile]
         resource:
           list-mode: strict
-          files: ["**/internal/resource/*.go", "!$test"]
+          files: ["**/internal/identity/*.go", "**/internal/intent/*.go", "**/internal/storage/*.go", "**/internal/memberpod/*.go",
+            "**/internal/resource/*.go", "!$test"]
           allow:
             - $gostd
             - k8s.io/api/
@@ -174,9 +173,13 @@ linters:
             - github.com/cozystack/etcd-operator/api/
             - github.com/cozystack/etcd-operator/internal/etcdflags
             - github.com/cozystack/etcd-operator/internal/etcdversion
+            - github.com/cozystack/etcd-operator/internal/identity
+            - github.com/cozystack/etcd-operator/internal/intent
+            - github.com/cozystack/etcd-operator/internal/memberpod
             - github.com/cozystack/etcd-operator/internal/quorum
             - github.com/cozystack/etcd-operator/internal/reasons
             - github.com/cozystack/etcd-operator/internal/snapshot/task
+            - github.com/cozystack/etcd-operator/internal/storage
             - github.com/cozystack/etcd-operator/internal/timetable
             - github.com/cozystack/etcd-operator/internal/untrusted
         etcd:

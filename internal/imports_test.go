@@ -44,7 +44,7 @@ func TestDependencyRule(t *testing.T) {
 		{claim: "the plugin does not use the launcher, which needs Linux", from: "cmd/kubectl-etcd",
 			never: []string{module + "internal/launcher"}},
 		{claim: "the migration does not use the launcher", from: "cmd/etcd-migrate", never: []string{module + "internal/launcher"}},
-		{claim: "resource uses no client of Kubernetes or etcd", from: "internal/resource", never: slices.Concat(etcd,
+		{claim: "resource and the packages below it use no client of Kubernetes or etcd", from: "internal/resource", never: slices.Concat(etcd,
 			[]string{"k8s.io/client-go/", "sigs.k8s.io/controller-runtime/", module + "internal/plan", module + "internal/etcd"})},
 		{claim: "etcd works without Kubernetes", from: "internal/etcd", never: slices.Concat(kubernetes,
 			[]string{module + "api", module + "internal/plan"})},
@@ -78,11 +78,10 @@ func TestDependencyRule(t *testing.T) {
 			never: slices.Concat(etcd, []string{module, "k8s.io/api", "k8s.io/client-go", "sigs.k8s.io"})},
 		{claim: "no package uses commands or tests", from: "internal", never: []string{module + "cmd", module + "test"}},
 	}
-	dependencies := listDependencies(t)
 	for _, rule := range rules {
 		t.Run(rule.claim, func(t *testing.T) {
 			seen := false
-			for pkg, deps := range dependencies {
+			for pkg, deps := range listDependencies(t) {
 				if !isBelow(pkg, module+rule.from) {
 					continue
 				}
@@ -105,7 +104,7 @@ func TestDependencyRule(t *testing.T) {
 
 // TestControllersDoNotImportEachOther takes every folder of internal/controller for a controller. Shared code is in internal/runtime.
 func TestControllersDoNotImportEachOther(t *testing.T) {
-	checkApart(t, "internal/controller", nil)
+	checkLayers(t, packagesBelow(t, "controller"))
 }
 
 // TestOnlyTheOperatorCompletesControllers keeps controllers from bypassing the reconciler chain, and with it the guard of their shard.
@@ -145,38 +144,75 @@ func TestOnlyPKIReadsCertificatesAndKeys(t *testing.T) {
 	})
 }
 
-// TestPlannersDoNotImportEachOther keeps the topics apart, because hack/suites.txt selects the tests of a change by its folder.
-func TestPlannersDoNotImportEachOther(t *testing.T) {
-	checkApart(t, "internal/plan", []string{"progress", "copies", "fitness", "compaction"}, "defrag")
+// TestThePlannerHasLayers checks the direction of imports. Each package of the planner needs a place here.
+func TestThePlannerHasLayers(t *testing.T) {
+	shared := []string{"plan/progress", "plan/copies", "plan/fitness", "plan/compaction"}
+	features := []string{"plan/bootstrap", "plan/recovery", "plan/join", "plan/upgrade", "plan/space", "plan/legacy"}
+	placed := checkLayers(t, shared, []string{"plan/model"}, []string{"plan/safety"}, []string{"plan/lifecycle"}, features,
+		[]string{"plan", "plan/defrag"})
+	// The planners of other controllers stand beside these layers.
+	others := []string{
+		"plan/auth", "plan/backup", "plan/consistency", "plan/etcdimage", "plan/ownership", "plan/patch", "plan/precedence",
+		"plan/provision", "plan/signing", "plan/trust",
+	}
+	checkLayers(t, shared, others)
+	for _, layer := range placed[len(shared):] {
+		checkLayers(t, append([]string{layer}, others...))
+	}
+	for _, pkg := range packagesBelow(t, "plan") {
+		if !slices.Contains(placed, pkg) && !slices.Contains(others, pkg) {
+			t.Errorf("%s belongs to no layer", pkg)
+		}
+	}
 }
 
-// checkApart checks that parent and its folders do not depend on each other, except on the shared folders. Those in mayUseParent may
-// depend on parent too.
-func checkApart(t *testing.T, parent string, shared []string, mayUseParent ...string) {
+func TestResourceStandsAboveWhatItBuildsFrom(t *testing.T) {
+	checkLayers(t, []string{"identity"}, []string{"intent"}, []string{"storage"}, []string{"memberpod"}, []string{"resource"})
+}
+
+// checkLayers checks that no package depends on one of its own layer or a later one. Packages are named from the folder internal.
+// It returns them all.
+func checkLayers(t *testing.T, layers ...[]string) []string {
 	t.Helper()
-	folder := func(pkg string) string { return strings.Split(strings.TrimPrefix(pkg, module+parent)+"/", "/")[1] }
-	seen := map[string]bool{}
-	for pkg, deps := range listDependencies(t) {
-		if !isBelow(pkg, module+parent) {
-			continue
-		}
-		seen[folder(pkg)] = true
-		for _, dep := range deps {
-			if dep == module+parent && slices.Contains(mayUseParent, folder(pkg)) {
-				continue
+	for i, layer := range layers {
+		forbidden := slices.Concat(layers[i:]...)
+		for _, pkg := range layer {
+			deps, exists := listDependencies(t)[module+"internal/"+pkg]
+			if !exists {
+				t.Errorf("there is no package %s", pkg)
 			}
-			if isBelow(dep, module+parent) && folder(dep) != folder(pkg) && !slices.Contains(shared, folder(dep)) {
-				t.Errorf("%s depends on %s", pkg, dep)
+			for _, dep := range deps {
+				if slices.Contains(forbidden, strings.TrimPrefix(dep, module+"internal/")) {
+					t.Errorf("%s depends on %s", pkg, dep)
+				}
 			}
 		}
 	}
-	if len(seen) <= len(shared) {
-		t.Errorf("%s has only %d folders, so the rule checks nothing", parent, len(seen))
-	}
+	return slices.Concat(layers...)
 }
 
+// packagesBelow returns a package of the folder internal and those below it. It fails if there are none.
+func packagesBelow(t *testing.T, parent string) (all []string) {
+	t.Helper()
+	for pkg := range listDependencies(t) {
+		if isBelow(pkg, module+"internal/"+parent) {
+			all = append(all, strings.TrimPrefix(pkg, module+"internal/"))
+		}
+	}
+	if len(all) == 0 {
+		t.Fatalf("there is no package below %s, so the rule checks nothing", parent)
+	}
+	return all
+}
+
+var dependencies map[string][]string
+
+// listDependencies returns the direct and indirect dependencies of each package of this module.
 func listDependencies(t *testing.T) map[string][]string {
 	t.Helper()
+	if dependencies != nil {
+		return dependencies
+	}
 	cmd := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Deps " "}}`, "./...")
 	cmd.Dir = ".."
 	var stderr strings.Builder
@@ -185,12 +221,12 @@ func listDependencies(t *testing.T) map[string][]string {
 	if err != nil {
 		t.Fatalf("go list: %v: %s", err, stderr.String())
 	}
-	all := map[string][]string{}
+	dependencies = map[string][]string{}
 	for line := range strings.Lines(string(out)) {
 		fields := strings.Fields(line)
-		all[fields[0]] = fields[1:]
+		dependencies[fields[0]] = fields[1:]
 	}
-	return all
+	return dependencies
 }
 
 func isBelow(pkg, prefix string) bool {

@@ -66,8 +66,6 @@ func PreventPruning(pvc metav1.Object) {
 	pvc.SetAnnotations(annotations)
 }
 
-// A namespace that is restored from a backup can contain objects that still point to the original cluster. This file identifies them.
-
 // ExcludeFromBackups hides an object that contains its cluster's address or backup prefix from Velero. Velero restores ConfigMaps and Pods
 // before the EtcdCluster, so they would be in use before the operator could delete them.
 func ExcludeFromBackups(o *metav1.ObjectMeta) {

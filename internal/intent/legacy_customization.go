@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdflags"
 )
 
+// Some builds of version 0.5 have custom images and extraArgs. They need no permission for them, and accept more flags.
+
 // InheritCustomization records the custom image and flags of m. A flag that has a field in spec.options becomes an option.
 func InheritCustomization(m *v1alpha2.EtcdMember, record *v1alpha2.TakeOverStatus) {
 	record.Customization = WithoutRefused(m.Spec.Customization)

@@ -17,21 +17,20 @@ import (
 
 // Flags of etcd, as they begin an argument.
 const (
-	DataDirFlag     = "--data-dir="
-	ListenPeersFlag = "--listen-peer-urls="
+	DataDirFlag          = "--data-dir="
+	ListenPeersFlag      = "--listen-peer-urls="
+	PeerURLFlag          = "--initial-advertise-peer-urls="
+	ListenForClientsFlag = "--listen-client-urls="
+	quotaFlag            = "--quota-backend-bytes="
+	maxWALsFlag          = "--max-wals="
+	snapshotCountFlag    = "--snapshot-count="
 )
-
-// PeerURLFlag begins the argument with the URL at which other members reach etcd.
-const PeerURLFlag = "--initial-advertise-peer-urls="
 
 // HasOldPeerURL reports whether a Pod was started with another peer URL than m has now.
 func HasOldPeerURL(pod *corev1.Pod, m *v1alpha2.EtcdMember) bool {
 	url := flagOf(pod, PeerURLFlag)
 	return url != "" && url != m.Spec.PeerURL
 }
-
-// ListenForClientsFlag begins the argument with the URLs at which etcd serves clients.
-const ListenForClientsFlag = "--listen-client-urls="
 
 // etcdCommand returns the command line of etcd in a member's Pod. If the launcher starts etcd, that is its arguments after "--".
 func etcdCommand(pod *corev1.Pod) []string {
@@ -66,12 +65,6 @@ func flagOf(pod *corev1.Pod, flag string) (value string) {
 	}
 	return value
 }
-
-const quotaFlag = "--quota-backend-bytes="
-
-const maxWALsFlag = "--max-wals="
-
-const snapshotCountFlag = "--snapshot-count="
 
 // VersionOf returns the version of etcd in a member's Pod: the tag of its image. It is empty if the tag names no version.
 func VersionOf(pod *corev1.Pod) string {

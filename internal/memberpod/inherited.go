@@ -58,8 +58,6 @@ func InheritedDirectory(m *v1alpha2.EtcdMember, pod *corev1.Pod, pvc *corev1.Per
 	return cmp.Or(strings.Trim(m.Annotations[identity.InheritedDataDirectory], "/"), DataDirectoryOf(pod, pvc))
 }
 
-// Some builds of version 0.5 have custom images and extraArgs. They need no permission for them, and accept more flags.
-
 // RunsCustomization reports whether a Pod of version 0.5 has the custom image and flags of m. Users may be able to write an
 // EtcdMember, so that alone proves nothing.
 func RunsCustomization(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {

@@ -8,16 +8,27 @@ import (
 	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
+// Containers of a member's Pod.
+const (
+	EtcdContainer = "etcd"
+	// InstallerContainer copies the launcher to where etcd's image can run it.
+	InstallerContainer = "install-launcher"
+	// FetchContainer fetches the snapshot for the first member.
+	FetchContainer = "fetch-snapshot"
+	// AuthContainer creates an initial member's database with authentication already enabled.
+	AuthContainer = "enable-auth"
+	// SettingsContainer shows that etcd accepts the settings of a recovery's successor, and DataContainer that it opens the restored data.
+	SettingsContainer = "check-settings"
+	DataContainer     = "check-data"
+	// StartupCheckContainer shows before a rollout whether etcd accepts the new version and options. It has a Pod of its own.
+	StartupCheckContainer = "rehearsal"
+)
+
 // Paths in a member's container. The launcher runs first in it, and starts etcd only if the volume belongs to the member. The marker
 // is the file that says whose data the volume holds. It normally lies beside the data directory; a member that was taken over from
-// another operator (an inherited member) may use DataRoot itself as its data directory.
+// another operator (an inherited member) may use the volume's root as its data directory.
 const (
 	MarkerPath = storage.DataRoot + "/member.json"
-
-	// EtcdContainer is the name of the etcd container in a member's Pod.
-	EtcdContainer = "etcd"
-
-	InstallerContainer = "install-launcher"
 
 	EtcdPath     = "/usr/local/bin/etcd"
 	LauncherDir  = "/launcher"
@@ -33,18 +44,25 @@ const (
 	NonRootID = 65532 // user and group of the containers
 )
 
-// FetchContainer is the init container that fetches the snapshot for the first member.
-const FetchContainer = "fetch-snapshot"
+// Paths and volumes of certificates in a member's container.
+const (
+	tlsRoot       = "/etc/etcd/tls/"
+	ClientTLSDir  = tlsRoot + "client"
+	PeerTLSDir    = tlsRoot + "peer"
+	VolumeClients = "client-tls"
+	VolumePeers   = "peer-tls"
+)
 
-// AuthContainer is the init container that creates an initial member's database with authentication already enabled.
-const AuthContainer = "enable-auth"
-
-// StartupCheckContainer is the name of the container in which the startup check runs etcd. Before a rollout, this check shows whether
-// etcd accepts the new version and options. Names and labels call it "rehearsal".
-const StartupCheckContainer = "rehearsal"
-
-// SettingsContainer and DataContainer are the init containers with the two checks.
-const SettingsContainer = "check-settings"
+// Each member has the addresses of the others in its /etc/hosts, because DNS may not resolve the name of a new Pod yet. The operator
+// writes the addresses into an annotation of the Pod, and the kubelet copies it to AddressesFile. The launcher, which starts etcd,
+// copies that file to HostsFile, which is mounted as /etc/hosts.
+const (
+	HostsFile       = "hosts"
+	HostsPath       = StateDir + "/" + HostsFile
+	VolumeAddresses = "peer-addresses"
+	AddressesDir    = "/run/peer-addresses"
+	AddressesFile   = "hosts"
+)
 
 // IsOwnContainer reports whether a container of a member Pod or startup check Pod is the operator's, and not an injected sidecar.
 func IsOwnContainer(name string) bool {
@@ -82,26 +100,3 @@ func isOnVolume(pod *corev1.Pod) bool {
 		return v.Name == VolumeData && v.PersistentVolumeClaim != nil
 	})
 }
-
-// DataContainer is the init container in which etcd opens the data that a successor has restored.
-const DataContainer = "check-data"
-
-// Paths and volumes of certificates in a member's container.
-const (
-	tlsRoot       = "/etc/etcd/tls/"
-	ClientTLSDir  = tlsRoot + "client"
-	PeerTLSDir    = tlsRoot + "peer"
-	VolumeClients = "client-tls"
-	VolumePeers   = "peer-tls"
-)
-
-// Each member has the addresses of the others in its /etc/hosts, because DNS may not resolve the name of a new Pod yet. The operator
-// writes the addresses into an annotation of the Pod, and the kubelet copies it to AddressesFile. The launcher, which starts etcd,
-// copies that file to HostsFile, which is mounted as /etc/hosts.
-const (
-	HostsFile       = "hosts"
-	HostsPath       = StateDir + "/" + HostsFile
-	VolumeAddresses = "peer-addresses"
-	AddressesDir    = "/run/peer-addresses"
-	AddressesFile   = "hosts"
-)

@@ -1,35 +1,23 @@
 // Package plan decides the next step for an etcd cluster. Reading and writing belongs in the controllers.
 //
-// The package is pure: it uses no clock, no I/O, no Kubernetes client and no etcd client. The observed state goes in as a Cluster, and a
-// Decision comes out. The rules are in rules.go, in seven stages that apply in order. If the state of a member is unknown, it counts as
-// unhealthy. These files hold what all rules share:
+// The planner is pure: it uses no clock, no I/O, no Kubernetes client and no etcd client. The observed Facts go in, Assess draws the
+// conclusions from them, and Next returns a decision. If the state of a member is unknown, it counts as unhealthy.
 //
-//   - gate.go: checks the effect of each step against the invariants, whichever rule has returned it
-//   - copies.go: may a copy of the data be deleted, or be copied?
-//   - admissibility.go: may a member be added, promoted, removed or replaced?
-//   - interrupt.go: may a member be unavailable now, for a restart, a defragmentation or a comparison?
-//   - evidence.go: which failures mean that a member is lost?
+// This package is the top of five layers. Each may import only those below it, and a test enforces that:
 //
-// Each feature computes its conditions in its own files. The table in conditions.go gives them their types and their order.
+//	plan                                          the table of rules, Assess, Next and the conditions
+//	bootstrap recovery join upgrade space legacy  features; none imports another
+//	lifecycle                                     how a member is added, changed, replaced and removed
+//	safety                                        the invariants, and the gate that each step passes
+//	model                                         Cluster, Member, the steps and Decision
 //
-// The files of a feature begin with its name. So do its scenarios in testdata/next, and its files in observe, resource and the controllers:
+// A rule is a function of lifecycle or of a feature, and a row in rules.go. A feature computes its own conditions, and conditions.go gives
+// them their types and their order. Only what concerns several features is decided here, such as the concurrency slots in slot.go.
+// The scenarios in testdata/next test all layers together.
 //
-//	bootstrap  a new cluster forms; restore, standby and legacy_adoption provide existing data
-//	member     one member is added, removed, replaced or moved
-//	spare      a learner waits to take the place of a lost voter
-//	fitness    a member is slow, or runs without serving
-//	rollout    new settings are rolled out, or rolled back
-//	upgrade    members get another version of etcd
-//	resize     members get other CPU and memory
-//	volume     volumes grow, or are deleted to free quota
-//	space      the database is full, or nearly so
-//	defrag     an EtcdDefrag asks for a defragmentation
-//	recovery   the cluster is re-bootstrapped from one copy of its data
-//	join       members join an etcd that runs outside the operator
-//	slot       concurrency limits: only some clusters do the same kind of work at once
-//
-// The subpackages decide about one member's Pod and volume (provision), certificates (trust), users (auth), JWT keys (signing), snapshots
-// (backup), data comparisons (consistency), the progress of an EtcdDefrag (defrag), which installation owns a cluster (ownership), and
-// which cluster goes first (precedence). fitness evaluates measurements, copies has the marks of data, and progress the
-// shared statuses and delays.
+// Other controllers have their own planners, which import neither these layers nor each other: for a member's Pod and volume (provision),
+// certificates (trust), users (auth), JWT keys (signing), snapshots (backup), data comparisons (consistency), scheduled patches (patch),
+// images (etcdimage), the installation that owns a cluster (ownership), and the order of clusters (precedence). The planner of an
+// EtcdDefrag (defrag) stands above space. All may import progress (statuses and delays), copies (marks of data), and fitness and compaction
+// (which judge measurements).
 package plan

@@ -12,6 +12,17 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// These rules stop the operator, or all members. They are here because their reports speak for several layers.
+
+// reportDisabled blocks all other rules while an annotation disables reconciliation.
+func reportDisabled(c model.Cluster) (model.Decision, bool) {
+	if !c.Disabled {
+		return model.NoDecision()
+	}
+	return model.WaitFor(reasons.ReconcilingDisabled,
+		"reconciliation is disabled by the annotation etcd-operator.cozystack.io/reconcile=disabled; remove it to continue", progress.IdleDelay)
+}
+
 // pauseMembers pauses one member after the other. The leader is paused last, once the Pods of all others are being deleted, so that no new
 // leader is elected.
 func pauseMembers(c model.Cluster) (model.Decision, bool) {
@@ -59,15 +70,4 @@ func awaitPause(c model.Cluster) (model.Decision, bool) {
 		return model.NoDecision()
 	}
 	return model.Stall(reasons.CannotPause, safety.PauseObstacle(c))
-}
-
-// This file has the first rules of rules.go: they create the Services of a cluster and bootstrap it from its initial members.
-
-// reportDisabled blocks all other rules while an annotation disables reconciliation.
-func reportDisabled(c model.Cluster) (model.Decision, bool) {
-	if !c.Disabled {
-		return model.NoDecision()
-	}
-	return model.WaitFor(reasons.ReconcilingDisabled,
-		"reconciliation is disabled by the annotation etcd-operator.cozystack.io/reconcile=disabled; remove it to continue", progress.IdleDelay)
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/etcd-operator/internal/plan/plantest"
+	"github.com/cozystack/etcd-operator/internal/plantest"
 )
 
 // TestRulesPageIsUpToDate compares a page of docs/reference with the text that this file generates from the table of rules.

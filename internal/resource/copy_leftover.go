@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
+// A namespace that is restored from a backup can contain objects that still point to the original cluster. This file identifies them.
+
 // RefersToOriginal reports whether o belongs to the cluster that c was copied from: its connection ConfigMap, a Secret with a key, or an
 // agent. Secrets and agents count only if c itself is a copy. Otherwise they may be originals, and deleting a key could be irreversible.
 func RefersToOriginal(o metav1.Object, c *v1alpha2.EtcdCluster) bool {

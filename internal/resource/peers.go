@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
-// addressesVolume also carries the request for a restart: see restart.go.
+// addressesVolume also carries the request for a restart: see memberpod/restart.go.
 func addressesVolume() corev1.Volume {
 	file := func(name, annotation string) corev1.DownwardAPIVolumeFile {
 		field := &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.annotations['" + annotation + "']"}

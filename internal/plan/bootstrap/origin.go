@@ -9,6 +9,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A new EtcdCluster normally starts empty, or from spec.bootstrap. That is dangerous if it only looks new: for example, a GitOps tool or
+// Velero has recreated the object, and clients would find an empty or old database. The rule in this file stalls such a cluster
+// until the user chooses its initial data, with "kubectl etcd restore" or with an annotation.
+
 // AwaitsInitialDataChoice reports whether this reason of the Ready condition means that the user has to choose the initial data.
 func AwaitsInitialDataChoice(reason string) bool {
 	return slices.Contains([]string{reasons.ClusterFromBackup, reasons.VolumesFromBackup, reasons.VolumesRetained}, reason)

@@ -209,7 +209,7 @@ func RetireExternal(c model.Cluster) (model.Decision, bool) {
 	to, ok := lifecycle.HealthyVoterExcept(c, model.Member{}, func(m model.Member) bool {
 		return safety.IsDurableVoter(m) && !lifecycle.IsSettling(m)
 	})
-	if !leads || !ok || !safety.CheckInvariants(safety.StageOwnInvariants, c, from).Allowed() {
+	if !leads || !ok || !safety.MayTakeLeadership(c).Allowed() {
 		return model.NoDecision()
 	}
 	return model.AskEtcd(model.MoveLeader{From: from.Ref(), To: to.Ref()}, reasons.MovingLeader,

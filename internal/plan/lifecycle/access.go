@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// This file has the rules for a cluster whose quorum the operator cannot reach, because the quorum is lost or access is denied.
+// This file has the rules for members that reject the operator's credentials or certificate.
 
 // ReportAccessDenied reports that the operator reaches no quorum because members reject its credentials.
 func ReportAccessDenied(c model.Cluster) (model.Decision, bool) {

@@ -7,6 +7,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A member that ran out of memory gets more memory without a rollout, because a rollout would wait until it is healthy. For example, an
+// upgrade waits for its snapshot while a, b and c are OOM-killed at 512 MiB:
+//
+//	autoscale        records the recommendation of 1 GiB. Or a user raises spec.resources.
+//	add-memory       gives a, b and c that memory and nothing else, and marks them. No rollback lowers the memory of a marked member.
+//	record-template  records their settings as the ones to roll back to.
+//	unmark-memory    removes the marks.
+
 // isMemoryDue reports whether m gets more memory now. After a single OOM kill the operator first waits, because the kubelet restarts the
 // container faster than a new Pod starts.
 func isMemoryDue(c model.Cluster, m model.Member) bool {

@@ -10,6 +10,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// An optional restart only serves to close the client connections of a working member. It restarts the container, so the member keeps its
+// Pod, node and volume. There is no eviction, so the PDB must first be tightened to block node drains:
+//
+//	BeginRestart     The status records the restart. It counts towards the fleet's limit of rollouts.
+//	Apply            The PodDisruptionBudget needs one more member.
+//	RequestRestart   The launcher stops etcd. If the reason ends or another member fails before that: WithdrawRestart.
+//	EndRestart       The member is ready again, or the request has expired.
+
 // backOffReset is how long a container must run before the kubelet resets its restart back-off. An earlier restart would leave it in
 // CrashLoopBackOff for up to five minutes.
 const backOffReset = 10 * time.Minute

@@ -8,6 +8,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A repair must not depend on untested settings, so replacements get proven ones: settings that a voter has run with. For example, the spec
+// names a StorageClass that does not exist, and c loses its volume:
+//
+//	a b c    d is created with the recorded class, and takes the place of c.
+//	a b d    The rollout adds e with the new class. e never starts, and the class is rolled back.
+//
+// If instead the recorded class no longer exists, d does not start. It is removed, and the next member gets the class in the spec.
+
 // IsTargetTested reports whether a healthy voter runs with the target template, or the target is the recorded template.
 func IsTargetTested(c model.Cluster) bool {
 	return !c.Rollout.IsUntested || c.Count(func(m model.Member) bool {

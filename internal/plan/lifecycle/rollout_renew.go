@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A rolling replacement applies settings that an existing member cannot change, such as the StorageClass.
+
 // isReplacingForSettings reports whether a member joins that will replace a voter because of its settings.
 func isReplacingForSettings(c model.Cluster) bool {
 	joining := c.Count(func(m model.Member) bool {

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// This file has the rules for rolling restarts. A template is the set of settings that a member was given; see model.Rollout.
+
 // CorrectTemplates gives new settings at once to members that a restart does not interrupt: members that have not restarted with the
 // previous change yet, and members that do not serve clients anyway. All others wait for RollMembers, which restarts one at a time.
 func CorrectTemplates(c model.Cluster) (model.Decision, bool) {

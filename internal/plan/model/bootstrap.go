@@ -7,10 +7,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// A new EtcdCluster normally starts empty, or from spec.bootstrap. That is dangerous if it only looks new: for example, a GitOps tool or
-// Velero has recreated the object, and clients would find an empty or old database. The rule in this file stalls such a cluster
-// until the user chooses its initial data, with "kubectl etcd restore" or with StartWithAnnotation.
-
 // StartWithAnnotation has the user's choice of initial data.
 const StartWithAnnotation = "etcd-operator.cozystack.io/start-with"
 
@@ -126,10 +122,6 @@ func RetainedVolumesNote(c Cluster) string {
 	}
 	return "; no member uses the data that a previous cluster with this name left on " + progress.JoinNames(c.Origin.RetainedVolumes)
 }
-
-// A new cluster can start from the PVCs that a deleted cluster with the same name has retained ("kubectl etcd restore --from volumes").
-// That is a recovery without members of its own. After a deletion with --cascade=orphan, the previous members may still serve. They cannot
-// be resumed, so this recovery is never aborted: it waits, and the user may choose other data until the successor has restored some.
 
 // PreviousMember is an EtcdMember that a deleted cluster with the same name has orphaned. It may still serve.
 type PreviousMember struct {

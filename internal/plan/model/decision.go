@@ -80,9 +80,6 @@ func Stall(reason, message string) (Decision, bool) {
 // NoDecision is the result of a rule that does not apply.
 func NoDecision() (Decision, bool) { return Decision{}, false }
 
-// This file has the invariants under which a member may be added, promoted, removed or replaced without risk to the quorum or the data. The
-// invariants for restarts, defragmentations and data comparisons are in interrupt.go.
-
 // Refusal names the invariant that forbids a change to a member, and says why. The zero Refusal forbids nothing.
 type Refusal struct {
 	Invariant string
@@ -108,3 +105,10 @@ const (
 	RolloutSlot
 	MoveSlot
 )
+
+// Condition is a Kubernetes condition without its type.
+type Condition struct {
+	Holds   bool // its status is True
+	Reason  string
+	Message string
+}

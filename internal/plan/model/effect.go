@@ -1,10 +1,10 @@
 package model
 
-// Effect is what a step does to the members and their data. Each step declares one, or it is no Step. The gate checks it: see gate.go.
+// Effect is what a step does to the members and their data. Each step declares one, or it is no Step. The gate checks it: see safety.Check.
 type Effect struct {
 	Kind   EffectKind
 	Member string
-	Id     uint64 // of a member that has no EtcdMember
+	ID     uint64 // of a member that has no EtcdMember
 	Data   string // the name of a copy
 	By     Interruption
 }
@@ -29,6 +29,23 @@ const (
 	CopiesData                   // a new cluster gets its data from a copy
 )
 
+// Interruption is a voluntary disruption: work that makes a member unavailable for a while. The values are bits, so that an invariant can
+// apply to several.
+type Interruption uint8
+
+// The interruptions.
+const (
+	Restart         Interruption = 1 << iota
+	FullDefrag                   // the operator defragments a full database, so that etcd accepts writes again
+	RequestedDefrag              // the operator defragments for an EtcdDefrag
+	ManualDefrag                 // kubectl etcd defrag
+	Comparison                   // all voters compute a hash of their data, one after the other
+	Stop                         // the spec asks for a pause or a recovery, so no invariant applies
+	HandOver                     // an orphaned member of a previous cluster stops, and cannot start again
+
+	AnyDefrag = FullDefrag | RequestedDefrag | ManualDefrag
+)
+
 func onMember(kind EffectKind, name string) Effect { return Effect{Kind: kind, Member: name} }
 func onData(kind EffectKind, name string) Effect   { return Effect{Kind: kind, Data: name} }
 
@@ -43,7 +60,7 @@ func (s AdmitMember) effect() Effect         { return onMember(CopiesLeader, s.M
 func (s EnlistSpare) effect() Effect         { return onMember(EnlistsMember, s.Name) }
 func (s Promote) effect() Effect             { return onMember(PromotesMember, s.Member.Name) }
 func (s Remove) effect() Effect              { return onMember(RemovesMember, s.Member.Name) }
-func (s RemoveUnknownMember) effect() Effect { return Effect{Kind: RemovesMember, Id: s.ID} }
+func (s RemoveUnknownMember) effect() Effect { return Effect{Kind: RemovesMember, ID: s.ID} }
 func (s ConfirmRemoval) effect() Effect      { return onMember(DeletesMemberData, s.Name) }
 func (s DeleteMember) effect() Effect        { return onMember(DeletesMemberData, s.Name) }
 func (s RetireMember) effect() Effect        { return onMember(DeletesMemberData, s.Name) }

@@ -24,7 +24,7 @@ func (s JoinStage) Want(replicas int) int {
 	return max(replicas, minJoinVoters)
 }
 
-// Join describes the external cluster that the managed members join. This file has its invariants; the rules are in join_rules.go.
+// Join describes the external cluster that the managed members join.
 type Join struct {
 	Stage JoinStage
 	// External are the members that the operator does not manage. Only Name, ID, Role, Health, ListedPeerURL, Quota, Problem and Down are set.

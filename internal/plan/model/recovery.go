@@ -29,11 +29,11 @@ const (
 //	Growing     e and f join.
 //
 // If the source is the volume of a, then d gets its data in the phase Stopping, when a no longer writes to it. After a permanent
-// loss of quorum, d need not wait for that, nor for the request: see recovery_preparation.go.
+// loss of quorum, d need not wait for that, nor for the request: see recovery/preparation.go.
 type Recovery struct {
 	Phase     RecoveryPhase // of the last recovery, as recorded in status; empty if there was none
 	Requested bool          // spec.recovery has a valid new request, which the status does not record yet
-	IsInitial bool          // it gives a new cluster its first data: see restore_volumes.go
+	IsInitial bool          // it gives a new cluster its first data: see recovery/initial_data.go
 	Inactive  Condition     // why the request in the spec has failed or has no effect; empty otherwise
 	Confirmation
 	Preparation Preparation // as recorded in status
@@ -90,6 +90,14 @@ func (r Recovery) HasStopped() bool {
 // IsActive reports whether a recovery has begun, and the cluster does not serve its data yet.
 func (r Recovery) IsActive() bool { return r.Phase == RecoveryChecking || r.HasStopped() }
 
+// IsUnpausable reports whether m loses its data when it stops.
+func (r Recovery) IsUnpausable(m Member) bool { return slices.Contains(r.Unpausable, m.Name) }
+
+// AwaitsInitialData reports whether a new cluster restores from volumes, and has not passed the point of no return.
+func (r Recovery) AwaitsInitialData() bool {
+	return r.IsInitial && (r.Phase == RecoveryChecking || r.Phase == RecoveryStopping)
+}
+
 // Reuse says whether members that join after a recovery, or a restore from volumes, reuse the previous members' volumes. Those are
 // retained, so with one disk per node, or with a storage quota, no new volume can be provisioned. Deleting them is no solution: it would
 // lose the previous data, and a released local disk may never become available again.
@@ -125,6 +133,10 @@ const (
 	CleanupDone
 )
 
+// RecoveryObstacle is why a recovery waits for a user. Its values are named as in the API.
+type RecoveryObstacle string
+
+// The obstacles.
 const (
 	RecoveryHasNoEffect RecoveryObstacle = "NoEffect"     // the request must not be carried out now
 	NoUsableData        RecoveryObstacle = "NoUsableData" // the previous members are retired, and the user may choose another data source
@@ -134,15 +146,4 @@ const (
 func (o RecoveryObstacle) Mark(d Decision, ok bool) (Decision, bool) {
 	d.RecoveryObstacle = o
 	return d, ok
-}
-
-// RecoveryObstacle is why a recovery waits for a user. Its values are named as in the API.
-type RecoveryObstacle string
-
-// IsUnpausable reports whether m loses its data when it stops.
-func (r Recovery) IsUnpausable(m Member) bool { return slices.Contains(r.Unpausable, m.Name) }
-
-// AwaitsInitialData reports whether a new cluster restores from volumes, and has not passed the point of no return.
-func (r Recovery) AwaitsInitialData() bool {
-	return r.IsInitial && (r.Phase == RecoveryChecking || r.Phase == RecoveryStopping)
 }

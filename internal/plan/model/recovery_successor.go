@@ -16,7 +16,7 @@ type Successor struct {
 	Lacks            Shortage
 	Problem          string // why it has failed, or what it waits for
 
-	Speculative bool       // it copies the data before the members stop: see recovery_preparation.go
+	Speculative bool       // it copies the data before the members stop: see recovery/preparation.go
 	Copy        DataSource // the volume's data that it has fetched; zero if that is unknown
 
 	UsesLastGoodSettings bool // it gets the last known good settings instead of those in the spec
@@ -51,15 +51,6 @@ const (
 	LacksVolume                // no free disk exists
 	LacksSpace                 // its volume is too full, or cannot be written
 )
-
-// After a permanent loss of quorum, no member commits an entry. So a successor can restore the data while the user still decides. For
-// example, b and c have lost their volumes, and the WAL of a ends at index 700:
-//
-//	no request   d copies the data of a, which keeps running. d restores it, and reports that its copy ended at 700.
-//	Checking     Nothing is left to do.
-//	Stopping     a pauses, and its WAL is read again. If it still ends at 700, d is used. Otherwise e replaces d, and copies the data again.
-//
-// Such a successor is speculative: only that comparison makes it safe. If the request comes first, d takes the same steps in Checking.
 
 // PreparationState is the progress of a preparation, with the same values as in package v1alpha2.
 type PreparationState string

@@ -5,16 +5,7 @@ import (
 	"time"
 )
 
-// A remediation is a step against slowness or a full database. Each has a metric that it should lower, and is not repeated if it fails to.
-// The status keeps the last attempt of each kind for the whole cluster, because a fault may move between members. For example, a client
-// slows down whichever member serves it:
-//
-//  1. Member b is slow. The operator removes it from the client Service and restarts it. The outcome is Pending.
-//  2. The client moves to member c, which becomes slow. The outcome is NoEffect: b returns to the Service, c is left alone, and the
-//     status says what was tried.
-//  3. A user raises the CPU limit. The record is deleted, so the operator may try again.
-
-// Attempt is the last use of a remediation.
+// Attempt is the last use of a remediation: a step against slowness or a full database, which is not repeated if it does not help.
 type Attempt struct {
 	Step   RemediationStep
 	Member string

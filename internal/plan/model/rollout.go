@@ -18,6 +18,9 @@ type Rollout struct {
 	RetryAddsMember    bool   // only a new member can have that template
 }
 
+// StartTimeout is how long a new member may wait for its process to start, for example while its image is pulled.
+const StartTimeout = 10 * time.Minute
+
 // startRate is how fast a starting member reads its database at least, in bytes per second: a third of the usual 20 MB/s.
 const startRate = 20_000_000 / 3
 
@@ -39,8 +42,6 @@ func (c Cluster) ReadTime() time.Duration { return TimeToRead(c.DBSize) }
 // TimeToRead is how long a starting member may need to read a database of this size.
 func TimeToRead(bytes int64) time.Duration { return time.Duration(bytes/startRate) * time.Second }
 
-// This file has the rules for rolling restarts. A template is the set of settings that a member was given; see Rollout.
-//
 // New settings reach a member in three stages:
 //  1. NeedsRestart: its EtcdMember lacks them. The step UpdateMember writes them there.
 //  2. NeedsPodRecreation: its EtcdMember has them, but its Pod does not. It stays here with OnDelete, or while a certificate is missing.
@@ -67,8 +68,6 @@ func NeedsPodRecreation(m Member) bool {
 // AwaitsPodDeletion reports whether m gets its new settings when a user deletes its Pod.
 func AwaitsPodDeletion(m Member) bool { return NeedsPodRecreation(m) && m.OnDelete }
 
-// A rolling replacement applies settings that an existing member cannot change, such as the StorageClass.
-
 // NeedsReplacement reports whether m lacks settings that only a new member can have.
 func NeedsReplacement(m Member) bool { return m.ReplacementChanges != "" && !m.Leaving() }
 
@@ -82,6 +81,3 @@ func (c Cluster) MayReplaceForSettings(m Member) bool {
 func (c Cluster) NeedsRoll(m Member) bool {
 	return !c.MayReplaceForSettings(m) && (NeedsRestart(m) || (HasListedPeerURL(m) && m.ConfiguredPeerURL != m.WantedPeerURL))
 }
-
-// StartTimeout is how much longer it may take if its process started late, for example because its image was pulled slowly.
-const StartTimeout = 10 * time.Minute

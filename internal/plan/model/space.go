@@ -32,7 +32,7 @@ type History struct {
 	Compacted       bool          // the operator has compacted up to PlannedRevision
 	Since           time.Duration // time since the compaction was planned or, once it is done, since it was done
 
-	// These concern compactions before the database is full: see space_compact_early.go.
+	// These concern compactions before the database is full: see space/compact_early.go.
 	UsedAtMark   int64 // bytes in use when the compaction was planned
 	HasRetention bool  // the spec sets a compaction retention
 	LargestQuota int64 // the quota on volumes of spec.storage.maxSize
@@ -71,8 +71,8 @@ const (
 	// MaxUsedShare is how much of its quota the data may use for a defragmentation to be worthwhile, in percent. It is lower than
 	// maxQuotaShare, above which a database counts as full, so that a database is not defragmented again and again.
 	MaxUsedShare = 80
-	// WalSize is the usual size of a member's WAL, in bytes: six files of 64 MiB.
-	WalSize = 6 * 64 << 20
+	// WALSize is the usual size of a member's WAL, in bytes: six files of 64 MiB.
+	WALSize = 6 * 64 << 20
 	// shortWALSize applies to Member.ShortWAL: two WAL files, one preallocated file, and as much again for the file system.
 	shortWALSize = 4 * 64 << 20
 )
@@ -110,7 +110,7 @@ func SpaceForDefrag(c Cluster, m Member) int64 {
 	if m.ShortWAL && len(c.Alarms) > 0 {
 		return c.Space.Volume - m.DBSize - shortWALSize
 	}
-	return c.Space.Volume - m.DBSize - WalSize
+	return c.Space.Volume - m.DBSize - WALSize
 }
 
 // getsMoreSpace reports whether m is about to get a larger quota or volume. That comes first, because a repeatedly failing defragmentation

@@ -17,9 +17,17 @@ type Ref struct {
 //sumtype:decl
 type Step interface{ effect() Effect }
 
+// StepName returns the name of a step for metrics and messages, such as Promote.
+func StepName(s Step) string {
+	_, name, _ := strings.Cut(fmt.Sprintf("%T", s), ".")
+	return name
+}
+
+// Nothing changes nothing.
+type Nothing struct{}
+
+// Forming a cluster.
 type (
-	// Nothing changes nothing.
-	Nothing struct{}
 	// Apply creates or corrects an object that belongs to the cluster as a whole: a Service or the PodDisruptionBudget.
 	Apply struct{ Object ObjectKind }
 	// NameInitialMembers records the names of the initial members in status.
@@ -33,6 +41,10 @@ type (
 		Member Ref
 		Voter  bool
 	}
+)
+
+// Adding a member.
+type (
 	// CreateMember creates the EtcdMember of an additional member.
 	CreateMember struct{}
 	// CreateSpare creates the EtcdMember of a spare.
@@ -49,6 +61,10 @@ type (
 	Nudge struct{ Member Ref }
 	// Promote makes a learner that has caught up a voter.
 	Promote struct{ Member Ref }
+)
+
+// Moving leadership and clients.
+type (
 	// MoveLeader transfers leadership from a member that is about to stop to another one.
 	MoveLeader struct{ From, To Ref }
 	// RelieveLeader does the same for a slow member, and first records the attempt in status.
@@ -64,11 +80,23 @@ type (
 		Name  string
 		Times int // consecutive such restarts, including this one
 	}
+	// BeginRestart records in status that the container of a member restarts next.
+	BeginRestart struct{ Name string }
+	// RequestRestart asks the member's launcher for that restart.
+	RequestRestart struct{ Name string }
+	// WithdrawRestart cancels the request.
+	WithdrawRestart struct{ Name string }
+	// EndRestart deletes the record.
+	EndRestart struct{}
 	// UpdatePeerURL changes the peer URL of a member in etcd's member list. The other members then connect to it there.
 	UpdatePeerURL struct {
 		Member Ref
 		URL    string
 	}
+)
+
+// Removing a member.
+type (
 	// RecordReplacement records in status that a member has to be replaced, before anything is done about it.
 	RecordReplacement struct{ Name, Reason string }
 	// GiveUpMove records in status that a member stays on its node after all, and why.
@@ -86,6 +114,10 @@ type (
 	DeleteMember struct{ Name string }
 	// RemoveUnknownMember removes a member from etcd that has no EtcdMember.
 	RemoveUnknownMember struct{ ID uint64 }
+)
+
+// Volumes and objects without a member.
+type (
 	// AdoptVolume creates the EtcdMember of an existing volume again.
 	AdoptVolume struct{ Name string }
 	// RestoreRecord copies the member ID from the annotation of a volume into the status of its EtcdMember, and records it as a voter.
@@ -98,6 +130,10 @@ type (
 	DeleteCopy Copy
 	// StopPreviousMember deletes an orphaned EtcdMember of a previous cluster. Its Pod goes with it, and its volume stays.
 	StopPreviousMember struct{ Name string }
+)
+
+// Alarms and space in the database.
+type (
 	// DisarmAlarm disarms an alarm whose cause is gone.
 	DisarmAlarm struct{ Alarm Alarm }
 	// Defragment frees the space of deleted data in the database of a member.
@@ -114,12 +150,26 @@ type (
 	ScheduleCompaction struct{}
 	// Compact compacts up to a revision.
 	Compact struct{ Revision int64 }
+	// CompactEarly compacts up to a revision while etcd still accepts writes.
+	CompactEarly struct{ Revision int64 }
+	// CompactTwice runs two compactions of one revision each, ending at Revision, so that no leader asks for the hash of the last compaction.
+	CompactTwice struct{ Revision int64 }
+	// LeadForHash transfers leadership to the member without the hash.
+	LeadForHash struct{ From, To Ref }
+)
+
+// Standbys.
+type (
 	// RenewStandby gives all settings in the spec and a new Pod to the member of a standby, which has never run etcd.
 	RenewStandby struct{ Name string }
 	// RecordStandbyMember records that member as the initial one, after the status was lost.
 	RecordStandbyMember struct{ Name string }
 	// RecordPromotion records that a standby may serve. With KeepsAccess, the primary's users and passwords take precedence over spec.auth.
 	RecordPromotion struct{ KeepsAccess bool }
+)
+
+// Rolling out settings.
+type (
 	// UpdateMember writes the settings that need a restart into an EtcdMember, and the desired peer URL once etcd lists it. Then the
 	// operator replaces the Pod. If ByHand is set, it waits until a user deletes the Pod.
 	UpdateMember struct {
@@ -128,6 +178,24 @@ type (
 	}
 	// UpdateLiveFields writes the settings that need no restart into an EtcdMember.
 	UpdateLiveFields struct{ Name string }
+	// BeginResize writes new CPU and memory into an EtcdMember, and records there that its running Pod lacks them.
+	BeginResize struct{ Name string }
+	// ResizePod requests an in-place resize of the member's Pod, and records the response.
+	ResizePod struct{ Name string }
+	// FinishResize records that the Pod runs with the new resources.
+	FinishResize struct{ Name string }
+	// AddMemory gives an EtcdMember the memory that the cluster asks for, and marks it. It gets a new Pod unless its data is in memory.
+	AddMemory struct{ Name string }
+	// UnmarkMemory removes that mark.
+	UnmarkMemory struct{ Name string }
+	// TakeRecommendation records in status the requests that members get instead of the requests in the spec.
+	TakeRecommendation struct {
+		Requests     Amounts
+		ScalesLimits bool
+		Method       ResizeMethod
+	}
+	// WithdrawRecommendation puts the previous requests back.
+	WithdrawRecommendation struct{ Why string }
 	// RecordTemplate records the settings of all members in status, to roll back to.
 	RecordTemplate struct{}
 	// RecordFailure records in status that a member failed to start with the settings in the spec.
@@ -148,12 +216,25 @@ type (
 	}
 	// EndStartupCheck deletes the startup check Pod. If Forced is set, it does not wait for the Pod's node.
 	EndStartupCheck struct{ Forced bool }
+)
+
+// Volumes.
+type (
 	// ExpandVolumeOf writes the size that the spec asks for into an EtcdMember. Its volume is then expanded in place.
 	ExpandVolumeOf struct{ Name string }
+	// GrowVolumeOf records the requested and the reached volume size in an EtcdMember, in bytes.
+	GrowVolumeOf struct {
+		Name               string
+		Requested, Reached int64
+	}
 	// InheritVolume sets aside a volume of the previous cluster that this one was restored from.
 	InheritVolume struct{ Volume string }
 	// SetVolumeRetention sets whether a volume stays when the cluster is deleted.
 	SetVolumeRetention Ownership
+)
+
+// Changing the minor version.
+type (
 	// TakeSnapshotNow creates an EtcdSnapshot before the minor version changes.
 	TakeSnapshotNow struct{}
 	// RecordDowngrade records the phase of a downgrade in status. The zero Downgrade means that there is none.
@@ -162,6 +243,14 @@ type (
 	EnableDowngrade struct{ Target string }
 	// CancelDowngrade cancels the downgrade in etcd.
 	CancelDowngrade struct{}
+)
+
+// Joins and legacy adoptions.
+type (
+	// BeginJoin records the ID of the external cluster and its members in status.
+	BeginJoin struct{}
+	// FinishJoin records in status that no external member is left. From then on the cluster is an ordinary one.
+	FinishJoin struct{}
 	// RecordTakeOver records the phase of a legacy adoption in status.
 	RecordTakeOver struct{ Phase LegacyAdoptionPhase }
 	// ShareVolume makes the cluster a second owner of the volume of an inherited member: one that version 0.5 of the operator created.
@@ -170,10 +259,18 @@ type (
 	ConvertMember struct{ Name string }
 	// ReleaseMember removes the finalizer of operator 0.5 from the EtcdMember of a member that has left etcd.
 	ReleaseMember struct{ Name string }
+)
+
+// Pausing.
+type (
 	// PauseMember stops a member's Pod and keeps its volume and its etcd membership.
 	PauseMember struct{ Name string }
 	// ResumeMember lets a paused member start again.
 	ResumeMember struct{ Name string }
+)
+
+// Recoveries.
+type (
 	// BeginRecovery records in status that the operator carries out the recovery that the spec asks for.
 	BeginRecovery struct{ Phase RecoveryPhase }
 	// RecordRecovery records the progress of a recovery in status.
@@ -192,6 +289,8 @@ type (
 		Beside      string
 		Speculative bool
 	}
+	// SwitchSettings records which settings the successor of a recovery gets, and discards the current successor.
+	SwitchSettings struct{ ToProven bool }
 	// CreateSuccessorVolume creates the successor's volume, or records its directory on the shared one.
 	CreateSuccessorVolume struct{}
 	// CreateSuccessorPod creates the successor's Pod, which restores the data and then waits.
@@ -219,97 +318,6 @@ type (
 	// FormAgain re-bootstraps the cluster: one status write clears the cluster ID, and sets a new cluster token and initial member.
 	FormAgain struct{}
 )
-
-// StepName returns the name of a step for metrics and messages, such as Promote.
-func StepName(s Step) string {
-	_, name, _ := strings.Cut(fmt.Sprintf("%T", s), ".")
-	return name
-}
-
-type (
-	// BeginJoin records the ID of the external cluster and its members in status.
-	BeginJoin struct{}
-	// FinishJoin records in status that no external member is left. From then on the cluster is an ordinary one.
-	FinishJoin struct{}
-)
-
-// CompactTwice runs two compactions of one revision each, ending at Revision, so that no leader asks for the hash of the last compaction.
-type CompactTwice struct{ Revision int64 }
-
-// LeadForHash transfers leadership to the member without the hash.
-type LeadForHash struct{ From, To Ref }
-
-type (
-	// BeginResize writes new CPU and memory into an EtcdMember, and records there that its running Pod lacks them.
-	BeginResize struct{ Name string }
-	// ResizePod requests an in-place resize of the member's Pod, and records the response.
-	ResizePod struct{ Name string }
-	// FinishResize records that the Pod runs with the new resources.
-	FinishResize struct{ Name string }
-)
-
-type (
-	// TakeRecommendation records in status the requests that members get instead of the requests in the spec.
-	TakeRecommendation struct {
-		Requests     Amounts
-		ScalesLimits bool
-		Method       ResizeMethod
-	}
-	// WithdrawRecommendation puts the previous requests back.
-	WithdrawRecommendation struct{ Why string }
-)
-
-// A member that ran out of memory gets more memory without a rollout, because a rollout would wait until it is healthy. For example, an
-// upgrade waits for its snapshot while a, b and c are OOM-killed at 512 MiB:
-//
-//	autoscale        records the recommendation of 1 GiB. Or a user raises spec.resources.
-//	add-memory       gives a, b and c that memory and nothing else, and marks them. No rollback lowers the memory of a marked member.
-//	record-template  records their settings as the ones to roll back to.
-//	unmark-memory    removes the marks.
-type (
-	// AddMemory gives an EtcdMember the memory that the cluster asks for, and marks it. It gets a new Pod unless its data is in memory.
-	AddMemory struct{ Name string }
-	// UnmarkMemory removes that mark.
-	UnmarkMemory struct{ Name string }
-)
-
-// An optional restart only serves to close the client connections of a working member. It restarts the container, so the member keeps its
-// Pod, node and volume. There is no eviction, so the PDB must first be tightened to block node drains:
-//
-//	BeginRestart     The status records the restart. It counts towards the fleet's limit of rollouts.
-//	Apply            The PodDisruptionBudget needs one more member.
-//	RequestRestart   The launcher stops etcd. If the reason ends or another member fails before that: WithdrawRestart.
-//	EndRestart       The member is ready again, or the request has expired.
-type (
-	// BeginRestart records in status that the container of a member restarts next.
-	BeginRestart struct{ Name string }
-	// RequestRestart asks the member's launcher for that restart.
-	RequestRestart struct{ Name string }
-	// WithdrawRestart cancels the request.
-	WithdrawRestart struct{ Name string }
-	// EndRestart deletes the record.
-	EndRestart struct{}
-)
-
-// A repair must not depend on untested settings, so replacements get proven ones: settings that a voter has run with. For example, the spec
-// names a StorageClass that does not exist, and c loses its volume:
-//
-//	a b c    d is created with the recorded class, and takes the place of c.
-//	a b d    The rollout adds e with the new class. e never starts, and the class is rolled back.
-//
-// If instead the recorded class no longer exists, d does not start. It is removed, and the next member gets the class in the spec.
-
-// SwitchSettings records which settings the successor of a recovery gets, and discards the current successor.
-type SwitchSettings struct{ ToProven bool }
-
-// CompactEarly compacts up to a revision while etcd still accepts writes.
-type CompactEarly struct{ Revision int64 }
-
-// GrowVolumeOf records the requested and the reached volume size in an EtcdMember, in bytes.
-type GrowVolumeOf struct {
-	Name               string
-	Requested, Reached int64
-}
 
 // IsOptionalCompaction reports whether a step compacts a database that accepts writes. The cluster stays ready, even if it fails.
 func IsOptionalCompaction(step Step) bool {

@@ -11,6 +11,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A new cluster can start from the PVCs that a deleted cluster with the same name has retained ("kubectl etcd restore --from volumes").
+// That is a recovery without members of its own. After a deletion with --cascade=orphan, the previous members may still serve. They cannot
+// be resumed, so this recovery is never aborted: it waits, and the user may choose other data until the successor has restored some.
+
 func startsFromVolumes(c model.Cluster) bool {
 	undecided, _ := c.MissingDataChoice()
 	return c.Restore.FromVolumes && c.Want > 0 && undecided == ""

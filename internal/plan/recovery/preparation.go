@@ -9,6 +9,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// After a permanent loss of quorum, no member commits an entry. So a successor can restore the data while the user still decides. For
+// example, b and c have lost their volumes, and the WAL of a ends at index 700:
+//
+//	no request   d copies the data of a, which keeps running. d restores it, and reports that its copy ended at 700.
+//	Checking     Nothing is left to do.
+//	Stopping     a pauses, and its WAL is read again. If it still ends at 700, d is used. Otherwise e replaces d, and copies the data again.
+//
+// Such a successor is speculative: only that comparison makes it safe. If the request comes first, d takes the same steps in Checking.
+
 // PreparationAfter returns the preparation that the status should record, whichever rule has made the decision d.
 func PreparationAfter(c model.Cluster, d model.Decision) model.Preparation {
 	p, next := decidePreparation(c)

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// This file reports a cluster whose member list cannot be read, and says whether it needs a recovery.
+
 // ReportNoMemberList reports why etcd's member list cannot be read. Without it, the operator changes nothing, because it does not know
 // which members etcd needs.
 func ReportNoMemberList(c model.Cluster) (model.Decision, bool) {

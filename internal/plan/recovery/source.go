@@ -11,6 +11,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A recovery restores one copy of the data: a member's volume, a snapshot, an archive or a running member. This file chooses the copy.
+// Inspection Pods mount the volumes read-only, and report where each Raft log ends. The newest copy wins, unless it could lose more writes
+// than the user has confirmed.
+
 // readingTimeout is how long a recovery waits for the inspection of a volume that it can skip.
 const readingTimeout = time.Minute
 

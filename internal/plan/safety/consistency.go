@@ -7,6 +7,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
+// This file has the invariants that follow from comparing the voters' data. membership.go lists them.
+
+// DataCompared names the invariant that a planned replacement waits for. A wait for it starts a comparison.
+const DataCompared = "DataCompared"
+
 // IsReplacedByChoice reports whether a user has requested the replacement of a healthy voter.
 func IsReplacedByChoice(m model.Member) bool {
 	worksWell := model.IsHealthyVoter(m) && !m.Lost && m.Stuck == "" && m.Slow == ""
@@ -65,6 +70,3 @@ func DisputeMessage(c model.Cluster) string {
 	return "these groups of members hold different data, and none is an independent majority: (" + strings.Join(groups, "), (") + "); " +
 		"find the right data, then annotate all EtcdMembers with wrong data with etcd-operator.cozystack.io/replace=diverged"
 }
-
-// DataCompared names the invariant that a planned replacement waits for. A wait for it starts a comparison.
-const DataCompared = "DataCompared"

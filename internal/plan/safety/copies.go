@@ -6,6 +6,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
+// Volumes of members, volumes that are prepared, set aside or retained, snapshots and archives are all copies of the data. Each has a
+// position in a history, and a mark that says whether it can be trusted. This file has the two invariants for them.
+
 // dataInvariant is a condition that has to hold before data is deleted or copied.
 type dataInvariant struct{ name, doc, broken string }
 

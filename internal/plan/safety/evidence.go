@@ -33,7 +33,7 @@ type Evidence struct {
 	ByNode bool
 	// Times is how many times in a row etcd has to exit for this reason before the member is replaced, unless one exit is proof.
 	Times int
-	// RestartFirst means that the member is replaced only if a restart has not helped. fitness_stuck.go decides that.
+	// RestartFirst means that the member is replaced only if a restart has not helped. Package lifecycle decides that.
 	RestartFirst bool
 	// Compared means that a comparison of the data has to find, after the failure, that a majority of the voters agrees.
 	Compared bool

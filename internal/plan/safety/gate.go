@@ -55,7 +55,7 @@ var refusalReasons = map[model.EffectKind]string{
 
 // mayRemoveUnmanaged decides about a member without an EtcdMember: an external one of a join, or an unknown one.
 func mayRemoveUnmanaged(c model.Cluster, e model.Effect) model.Refusal {
-	if i := slices.IndexFunc(c.UnknownMembers, func(u model.UnknownMember) bool { return u.ID == e.Id }); i >= 0 {
+	if i := slices.IndexFunc(c.UnknownMembers, func(u model.UnknownMember) bool { return u.ID == e.ID }); i >= 0 {
 		return MayRemove(c, c.UnknownMembers[i].AsMember())
 	}
 	if m, ok := c.External().FindMember(e.Member); ok {

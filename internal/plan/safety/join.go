@@ -10,13 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// IsDurableVoter reports whether m serves, stays, and would return with its data after a restart.
-func IsDurableVoter(m model.Member) bool {
-	serves := model.IsHealthyVoter(m) && m.Presence == model.PodPresent && m.Ready
-	stays := model.IsStaying(m) && !model.IsLost(m) && !model.IsRestartImminent(m)
-	wouldReturn := m.Recorded && m.RecordedVoter && m.VolumeMarked
-	return serves && stays && wouldReturn
-}
+// This file has the invariants of a join, in which members that the operator manages share a cluster with external ones.
 
 // joinInvariant returns an invariant that applies only during a join.
 func joinInvariant(name, doc string, broken func(model.Cluster, model.Member) string) Invariant {
@@ -44,25 +38,48 @@ var compatibilityInvariants = []Invariant{
 		func(c model.Cluster, _ model.Member) string { return c.Join.ForbiddenReason }),
 }
 
-// StageOwnInvariants apply in the stage Own, both to stopping and to removing an external member. In the names of invariants,
+// stageOwnInvariants apply in the stage Own, both to stopping and to removing an external member. In the names of invariants,
 // "Ours" means the managed members.
-var StageOwnInvariants = []Invariant{
+var stageOwnInvariants = []Invariant{
 	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},
 	{"StageAllows", "The stage is Own.", stageIsOneOf(model.JoinOwn)},
 	{"OursHaveTheData", "Managed and external members were found to have the same data, and a majority of the managed members is serving.",
 		oursHaveTheData},
 }
 
+// stopInvariants have to hold before users may stop an external member.
+var stopInvariants = append(slices.Clone(stageOwnInvariants), []Invariant{
+	{"OursAreWhole", "All desired members are healthy and recorded voters, and the client Service exists.", OursAreWhole},
+	{"OursLead", "A managed member is the leader, so that the stop causes no election.", oursLead},
+	{"OneAtATime", "All other members of etcd are healthy.", OthersAreHealthy},
+	{"NoAlarm", "etcd has raised no alarm.", NoAlarm},
+}...)
+
 // retirementInvariants have to hold before an external member is removed.
-var retirementInvariants = append(slices.Clone(StageOwnInvariants), []Invariant{
+var retirementInvariants = append(slices.Clone(stageOwnInvariants), []Invariant{
 	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
 	{"HasStopped", "Neither the operator nor the leader can reach it. If a running member is removed, " +
 		"its start script may erase its data and add it again.", checkStopped},
 }...)
 
+// CheckCompatibility decides whether a member with the current spec may be added to the external cluster.
+func CheckCompatibility(c model.Cluster) model.Refusal {
+	return checkInvariants(compatibilityInvariants, c, model.Member{})
+}
+
+// MayStop decides whether users may stop the external member m now.
+func MayStop(c model.Cluster, m model.Member) model.Refusal {
+	return checkInvariants(stopInvariants, c, m)
+}
+
 // MayRetire decides whether the external member m may be removed from etcd now.
 func MayRetire(c model.Cluster, m model.Member) model.Refusal {
-	return CheckInvariants(retirementInvariants, c, m)
+	return checkInvariants(retirementInvariants, c, m)
+}
+
+// MayTakeLeadership decides whether a managed member may take leadership from the external ones.
+func MayTakeLeadership(c model.Cluster) model.Refusal {
+	return checkInvariants(stageOwnInvariants, c, model.Member{})
 }
 
 // quotaFits compares with the lowest quota of the external members, which blocks writes first. etcd 3.5 does not report its quota.
@@ -123,6 +140,14 @@ func stageIsOneOf(allowed ...model.JoinStage) func(model.Cluster, model.Member) 
 	}
 }
 
+// IsDurableVoter reports whether m serves, stays, and would return with its data after a restart.
+func IsDurableVoter(m model.Member) bool {
+	serves := model.IsHealthyVoter(m) && m.Presence == model.PodPresent && m.Ready
+	stays := model.IsStaying(m) && !model.IsLost(m) && !model.IsRestartImminent(m)
+	wouldReturn := m.Recorded && m.RecordedVoter && m.VolumeMarked
+	return serves && stays && wouldReturn
+}
+
 // oursHaveTheData requires only a majority of the desired members: an older etcd adds no replacement while a stopped member is listed.
 func oursHaveTheData(c model.Cluster, _ model.Member) string {
 	switch n := c.Count(IsDurableVoter); {
@@ -148,24 +173,6 @@ func outsideCanServe(c model.Cluster, m model.Member) string {
 		return ""
 	}
 	return fmt.Sprintf("%d of %d external voters are healthy; a quorum without the managed members needs %d", healthy, n, quorum.Size(n))
-}
-
-// stopInvariants have to hold before users may stop an external member.
-var stopInvariants = append(slices.Clone(StageOwnInvariants), []Invariant{
-	{"OursAreWhole", "All desired members are healthy and recorded voters, and the client Service exists.", OursAreWhole},
-	{"OursLead", "A managed member is the leader, so that the stop causes no election.", oursLead},
-	{"OneAtATime", "All other members of etcd are healthy.", OthersAreHealthy},
-	{"NoAlarm", "etcd has raised no alarm.", NoAlarm},
-}...)
-
-// MayStop decides whether users may stop the external member m now.
-func MayStop(c model.Cluster, m model.Member) model.Refusal {
-	return CheckInvariants(stopInvariants, c, m)
-}
-
-// CheckCompatibility decides whether a member with the current spec may be added to the external cluster.
-func CheckCompatibility(c model.Cluster) model.Refusal {
-	return CheckInvariants(compatibilityInvariants, c, model.Member{})
 }
 
 // OursAreWhole says what the managed members lack to serve without the external ones, or returns "".

@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// This file has the invariants under which a member may be added, promoted, removed or replaced without risk to the quorum or the data. The
+// invariants for restarts, defragmentations and data comparisons are in interrupt.go.
+
 // Invariant is a condition that has to hold for a change to member m of cluster c.
 type Invariant struct {
 	Name string
@@ -20,25 +23,25 @@ type Invariant struct {
 
 // MayRemove decides whether m may be removed from etcd now. No other code in this repository decides that.
 func MayRemove(c model.Cluster, m model.Member) model.Refusal {
-	return CheckInvariants(RemovalInvariants, c, m)
+	return checkInvariants(removalInvariants, c, m)
 }
 
 // MayAdd decides whether m may be added as a learner now. No other code in this repository decides that.
 func MayAdd(c model.Cluster, m model.Member) model.Refusal {
-	return CheckInvariants(AdditionInvariants, c, m)
+	return checkInvariants(additionInvariants, c, m)
 }
 
 // MayPromote decides whether the learner m may become a voter now. No other code in this repository decides that.
 func MayPromote(c model.Cluster, m model.Member) model.Refusal {
-	return CheckInvariants(PromotionInvariants, c, m)
+	return checkInvariants(promotionInvariants, c, m)
 }
 
 // MayStartAnother decides whether one more replacement may start, considering the failures of the last hour.
 func MayStartAnother(c model.Cluster, m model.Member) model.Refusal {
-	return CheckInvariants(ReplacementInvariants, c, m)
+	return checkInvariants(replacementInvariants, c, m)
 }
 
-func CheckInvariants(invariants []Invariant, c model.Cluster, m model.Member) model.Refusal {
+func checkInvariants(invariants []Invariant, c model.Cluster, m model.Member) model.Refusal {
 	for _, inv := range invariants {
 		if why := inv.broken(c, m); why != "" {
 			return model.Refusal{Invariant: inv.Name, Why: why}
@@ -47,8 +50,8 @@ func CheckInvariants(invariants []Invariant, c model.Cluster, m model.Member) mo
 	return model.Refusal{}
 }
 
-// RemovalInvariants have to hold before a member is removed.
-var RemovalInvariants = []Invariant{
+// removalInvariants have to hold before a member is removed.
+var removalInvariants = []Invariant{
 	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},
 	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
 	{"NotTheLastVoter", "The member is not the only voter: another one has the data too.", notTheLastVoter},
@@ -68,8 +71,8 @@ var RemovalInvariants = []Invariant{
 		outsideCanServe),
 }
 
-// AdditionInvariants have to hold before a member is added as a learner.
-var AdditionInvariants = append([]Invariant{
+// additionInvariants have to hold before a member is added as a learner.
+var additionInvariants = append([]Invariant{
 	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},
 	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
 	{
@@ -86,8 +89,8 @@ var AdditionInvariants = append([]Invariant{
 	},
 }, compatibilityInvariants...)
 
-// PromotionInvariants have to hold before a learner becomes a voter.
-var PromotionInvariants = []Invariant{
+// promotionInvariants have to hold before a learner becomes a voter.
+var promotionInvariants = []Invariant{
 	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},
 	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
 	{
@@ -116,8 +119,8 @@ var PromotionInvariants = []Invariant{
 	joinInvariant("StageAllows", "the stage is Vote or Own.", stageIsOneOf(model.JoinVote, model.JoinOwn)),
 }
 
-// ReplacementInvariants have to hold before the replacement of a member begins.
-var ReplacementInvariants = []Invariant{
+// replacementInvariants have to hold before the replacement of a member begins.
+var replacementInvariants = []Invariant{
 	{"PeopleDecide", "If spec.memberReplacement.mode is Manual, a user has requested the replacement of the voter.", peopleDecide},
 	{
 		"ReplacementBudget",
@@ -303,6 +306,9 @@ func withinBudget(c model.Cluster, m model.Member) string {
 		failures, c.MaxReplacementsPerHour)
 }
 
+// ReplacementPace is the minimum time between the starts of two replacements if the cause may be in the environment.
+const ReplacementPace = time.Minute
+
 func withinPace(c model.Cluster, m model.Member) string {
 	isPaced := (m.MayBeInfraFault && !m.ReplacementRequested) || m.Role == model.Learner
 	isRecent := func(r model.RecentReplacement) bool { return r.IsFailure() && r.Ago < ReplacementPace }
@@ -310,18 +316,6 @@ func withinPace(c model.Cluster, m model.Member) string {
 		return fmt.Sprintf("another replacement has started within the last %s", ReplacementPace)
 	}
 	return ""
-}
-
-// MayServeClients decides whether the client Service may be created. First the status has to record the cluster ID. A majority of the
-// voters also needs its member IDs and volumes recorded, and its volumes and Pods annotated. Otherwise a voter that holds data of clients
-// could be mistaken for a new member, which may start on an empty volume.
-func MayServeClients(c model.Cluster) bool {
-	onRecord := c.Count(func(m model.Member) bool { return model.IsVoter(m) && m.Recorded && m.RecordedVoter && m.VolumeMarked })
-	voters := c.Voters()
-	if c.Join != nil {
-		voters = c.Want // the Service routes to no external member
-	}
-	return c.IsFormed() && c.HasMemberList && onRecord >= quorum.Size(voters)
 }
 
 // oneStuckAnHour stops after one replacement: a wrong NetworkPolicy or a failing storage system would hit every member in turn.
@@ -337,5 +331,14 @@ func oneStuckAnHour(c model.Cluster, m model.Member) string {
 	return ""
 }
 
-// ReplacementPace is the minimum time between the starts of two replacements if the cause may be in the environment.
-const ReplacementPace = time.Minute
+// MayServeClients decides whether the client Service may be created. First the status has to record the cluster ID. A majority of the
+// voters also needs its member IDs and volumes recorded, and its volumes and Pods annotated. Otherwise a voter that holds data of clients
+// could be mistaken for a new member, which may start on an empty volume.
+func MayServeClients(c model.Cluster) bool {
+	onRecord := c.Count(func(m model.Member) bool { return model.IsVoter(m) && m.Recorded && m.RecordedVoter && m.VolumeMarked })
+	voters := c.Voters()
+	if c.Join != nil {
+		voters = c.Want // the Service routes to no external member
+	}
+	return c.IsFormed() && c.HasMemberList && onRecord >= quorum.Size(voters)
+}

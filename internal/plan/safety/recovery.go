@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// This file says when a recovery may stop members, and how many writes it may lose.
+
 // PlannedData returns the source that a recovery would use. A volume counts before it was inspected, unless its member is known to have no
 // usable data. Otherwise users would be asked to confirm an older snapshot only because a disk attaches slowly.
 func PlannedData(c model.Cluster) (model.DataSource, bool) {

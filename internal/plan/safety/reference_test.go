@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/plan/plantest"
+	"github.com/cozystack/etcd-operator/internal/plantest"
 )
 
 func interruptionsSection() string {
@@ -103,10 +103,10 @@ replaced. It is replaced only if the others can do without it: see the invariant
 }
 
 var invariantLists = map[string][]Invariant{
-	"To add a member as a learner":    AdditionInvariants,
-	"To promote a learner to a voter": PromotionInvariants,
-	"To remove a member":              RemovalInvariants,
-	"To replace a member":             ReplacementInvariants,
+	"To add a member as a learner":    additionInvariants,
+	"To promote a learner to a voter": promotionInvariants,
+	"To remove a member":              removalInvariants,
+	"To replace a member":             replacementInvariants,
 	"To let an external member stop":  stopInvariants,
 	"To remove an external member":    retirementInvariants,
 }

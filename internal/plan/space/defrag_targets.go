@@ -78,7 +78,7 @@ func SelectDefragTargets(c model.Cluster, rule DefragRule) ([]DefragTarget, prog
 			target.Fail = reasons.NoRoomForCopy
 			target.Message = fmt.Sprintf("the volume has too little free space: defragmentation needs %d MiB for a copy of the data, "+
 				"in addition to the database and the WAL; raise spec.storage.size to at least %s",
-				max(model.DataSize(c)>>20, 1), sizeText(m.DBSize+model.DataSize(c)+model.WalSize))
+				max(model.DataSize(c)>>20, 1), sizeText(m.DBSize+model.DataSize(c)+model.WALSize))
 		case defragmentationRisk(c, m) != "":
 			target.Fail = reasons.FaultyVersion
 			target.Message = defragmentationRisk(c, m)

@@ -24,14 +24,14 @@ func QuotaNearVolumeSize(s model.Space) model.Condition {
 
 // SmallVolume reports whether a volume is too small for a full database plus a typical WAL, although the quota is within maxVolumeShare.
 func SmallVolume(s model.Space) model.Condition {
-	if s.Quota == 0 || s.Volume == 0 || s.Volume >= s.Quota+model.WalSize || QuotaNearVolumeSize(s).Holds {
+	if s.Quota == 0 || s.Volume == 0 || s.Volume >= s.Quota+model.WALSize || QuotaNearVolumeSize(s).Holds {
 		return model.Condition{}
 	}
-	needed := max(s.Quota, model.WalSize) + model.WalSize // the default quota grows with the volume, to half of it
+	needed := max(s.Quota, model.WALSize) + model.WALSize // the default quota grows with the volume, to half of it
 	return model.Condition{Holds: true, Reason: reasons.NoRoomForLog,
 		Message: fmt.Sprintf("a volume of %d MiB is too small for a database of up to %d MiB and a WAL of "+
 			"%d MiB; defragmentation may run out of space, and heavy writes may stop all members: raise spec.storage.size to at least %s",
-			s.Volume>>20, s.Quota>>20, model.WalSize>>20, sizeText(needed))}
+			s.Volume>>20, s.Quota>>20, model.WALSize>>20, sizeText(needed))}
 }
 
 // sizeText returns a size as users write it in a spec, rounded up.

@@ -28,7 +28,7 @@ func neededVolumeSize(c model.Cluster) int64 {
 		log = max(log, v.MaxWALSize)
 	}
 	database += database / 4
-	return database + max(log, database+model.WalSize)
+	return database + max(log, database+model.WALSize)
 }
 
 // desiredVolumeSize returns the size for all volumes. It doubles, because some clouds allow only a few expansions a day. It is 0 while

@@ -1,4 +1,4 @@
-package resource
+package intent
 
 import (
 	"testing"
@@ -6,7 +6,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 func TestTheChoiceOfFirstDataTakesThePlaceOfBootstrap(t *testing.T) {
@@ -36,10 +35,10 @@ func TestTheChoiceOfFirstDataTakesThePlaceOfBootstrap(t *testing.T) {
 		c.UID, c.Annotations = "u2", map[string]string{v1alpha2.AnnotationStartWith: tc.annotation}
 		c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: from("git")}
 		got := ""
-		if restore := intent.RestoreOf(c); restore != nil {
+		if restore := RestoreOf(c); restore != nil {
 			got = restore.SnapshotRef.Name
 		}
-		if _, err := intent.ParseInitialData(c); got != tc.want || (err != nil) != tc.isInvalid {
+		if _, err := ParseInitialData(c); got != tc.want || (err != nil) != tc.isInvalid {
 			t.Errorf("%s: starts from %q, error %v", name, got, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package resource
+package intent
 
 import (
 	"os"
@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // optionFields returns the JSON names of the options in the API.
@@ -29,7 +28,7 @@ func TestEveryOptionBecomesAFlagAndIsDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	var rows []string
-	for _, o := range intent.Options {
+	for _, o := range Options {
 		rows = append(rows, o.Field)
 		if !strings.Contains(string(guide), "| `"+o.Field+"` | `--"+o.Flag+"` |") {
 			t.Errorf("docs/reference/options.md has no row for %s and --%s", o.Field, o.Flag)
@@ -49,7 +48,7 @@ func TestFlagNamesMatchEtcdMinor(t *testing.T) {
 		"3.6.16": "--max-txn-ops=9 --compaction-batch-limit=7 --watch-progress-notify-interval=5s --feature-gates=CompactHashCheck=true",
 		"3.7.3":  "--max-txn-ops=9 --compaction-batch-limit=7 --watch-progress-notify-interval=5s --feature-gates=CompactHashCheck=true",
 	} {
-		if got := strings.Join(intent.TunedFlags(version, o), " "); got != want {
+		if got := strings.Join(TunedFlags(version, o), " "); got != want {
 			t.Errorf("%s gets %s, want %s", version, got, want)
 		}
 	}
@@ -69,7 +68,7 @@ func TestPatchesGetOnlyFlagsThatTheyKnow(t *testing.T) {
 		"--experimental-compaction-sleep-interval=": {"3.5.15", "3.5.16"},
 	} {
 		for i, version := range versions {
-			if got := strings.Contains(strings.Join(intent.OptionFlags(o, version), " "), flag); got != (i == 1) {
+			if got := strings.Contains(strings.Join(OptionFlags(o, version), " "), flag); got != (i == 1) {
 				t.Errorf("etcd %s gets %s: %t", version, flag, got)
 			}
 		}

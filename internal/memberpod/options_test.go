@@ -1,4 +1,4 @@
-package resource_test
+package memberpod
 
 import (
 	"testing"
@@ -7,7 +7,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // Every case has the flag for the quota and expects its value, so want leaves it out. Flags that the operator sets itself, such as
@@ -41,8 +40,8 @@ func TestOptionsAreReadFromTheFlagsOfAPod(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.want.QuotaBackendBytes = new(int64(1020054732))
-			etcd := corev1.Container{Name: memberpod.EtcdContainer, Command: []string{"etcd"}, Args: tc.args}
-			got, other := memberpod.ParseOptions(&corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{etcd}}})
+			etcd := corev1.Container{Name: EtcdContainer, Command: []string{"etcd"}, Args: tc.args}
+			got, other := ParseOptions(&corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{etcd}}})
 			if diff := cmp.Diff(&tc.want, got) + cmp.Diff(tc.other, other); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}

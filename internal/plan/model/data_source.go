@@ -7,49 +7,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/copies"
 )
 
-// A recovery restores one copy of the data: a member's volume, a snapshot, an archive or a running member. This file chooses the copy.
-// Inspection Pods mount the volumes read-only, and report where each Raft log ends. The newest copy wins, unless it could lose more writes
-// than the user has confirmed.
-
-// ReadingState is how far the operator has read a copy of the data.
-type ReadingState int
-
-// The states of reading. Only volumes need a Pod to be read: the other kinds begin as Read or Unreadable.
-const (
-	NotRead    ReadingState = iota
-	Reading                 // a Pod is reading it
-	Read                    // it can be used
-	Unreadable              // it cannot be used
-)
-
-// SenderState is the state of the Pod that streams a data source to the successor. See startSender.
-type SenderState int
-
-// The states of a sender.
-const (
-	NeedsNoSender SenderState = iota // the copy is not on a volume
-	NoSender
-	SenderStarting
-	SenderReady
-	SenderKnown // the successor knows the sender's address
-)
-
-// LossBound is what the status guarantees about a recovery: its data source, and the most that it can lose.
-type LossBound struct {
-	Name      string
-	CurrentAt time.Time // no write before this time is lost
-	Complete  bool      // no write is lost
-}
-
-// IsPending reports whether s is still to be read.
-func (s DataSource) IsPending() bool { return s.State == NotRead || s.State == Reading }
-
-// IsSilent reports whether s is a member that has not reported its revision. It may be ahead of all other data sources.
-func (s DataSource) IsSilent() bool { return s.Kind == InMember && s.Revision == 0 }
-
-// Volumes of members, volumes that are prepared, set aside or retained, snapshots and archives are all copies of the data. Each has a
-// position in a history, and a mark that says whether it can be trusted. This file has the two invariants for them.
-
 // SourceKind says where a copy of the data is, with the same values as in package v1alpha2.
 type SourceKind string
 
@@ -61,7 +18,7 @@ const (
 	InMember   SourceKind = "Member" // a member that runs, and cannot pause
 )
 
-// DataSource is a copy of the data.
+// DataSource is a copy of the data: a volume, a snapshot, an archive or a running member.
 type DataSource struct {
 	Name string // of the PersistentVolumeClaim, the snapshot or the member
 	Kind SourceKind
@@ -138,3 +95,39 @@ func FindCopy(all []DataSource, name string) (DataSource, bool) {
 	}
 	return DataSource{}, false
 }
+
+// ReadingState is how far the operator has read a copy of the data.
+type ReadingState int
+
+// The states of reading. Only volumes need a Pod to be read: the other kinds begin as Read or Unreadable.
+const (
+	NotRead    ReadingState = iota
+	Reading                 // a Pod is reading it
+	Read                    // it can be used
+	Unreadable              // it cannot be used
+)
+
+// SenderState is the state of the Pod that streams a data source to the successor. See startSender.
+type SenderState int
+
+// The states of a sender.
+const (
+	NeedsNoSender SenderState = iota // the copy is not on a volume
+	NoSender
+	SenderStarting
+	SenderReady
+	SenderKnown // the successor knows the sender's address
+)
+
+// LossBound is what the status guarantees about a recovery: its data source, and the most that it can lose.
+type LossBound struct {
+	Name      string
+	CurrentAt time.Time // no write before this time is lost
+	Complete  bool      // no write is lost
+}
+
+// IsPending reports whether s is still to be read.
+func (s DataSource) IsPending() bool { return s.State == NotRead || s.State == Reading }
+
+// IsSilent reports whether s is a member that has not reported its revision. It may be ahead of all other data sources.
+func (s DataSource) IsSilent() bool { return s.Kind == InMember && s.Revision == 0 }

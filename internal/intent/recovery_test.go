@@ -1,18 +1,14 @@
-package resource
+package intent
 
 import (
 	"encoding/json"
 	"reflect"
-	"slices"
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/intent"
-	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 func TestManagedFieldsShowWhenARecoveryWasRequested(t *testing.T) {
@@ -26,7 +22,7 @@ func TestManagedFieldsShowWhenARecoveryWasRequested(t *testing.T) {
 	if err := json.Unmarshal([]byte(object), c); err != nil {
 		t.Fatal(err)
 	}
-	if at := intent.RecoveryRequestTime(c, asked.Add(time.Hour)); !at.Equal(asked) {
+	if at := RecoveryRequestTime(c, asked.Add(time.Hour)); !at.Equal(asked) {
 		t.Errorf("got %v, want %v", at, asked)
 	}
 }
@@ -44,7 +40,7 @@ func TestSnapshotsWithDiscardedWritesAreNoAncestors(t *testing.T) {
 			revision int64
 			want     bool
 		}{{"new", 900, true}, {"old", 50, true}, {"old", 51, false}, {"other", 1, false}} {
-			if s.Status.Artifact = (&v1alpha2.SnapshotArtifact{ClusterID: tc.id, Revision: tc.revision}); intent.IsAncestor(c, s) != tc.want {
+			if s.Status.Artifact = (&v1alpha2.SnapshotArtifact{ClusterID: tc.id, Revision: tc.revision}); IsAncestor(c, s) != tc.want {
 				t.Errorf("phase %s: wrong result for %+v", last.Phase, tc)
 			}
 		}
@@ -69,35 +65,8 @@ func TestRecoveryDataWithoutAKindIsCompleted(t *testing.T) {
 	} {
 		r := &v1alpha2.RecoveryStatus{Phase: tc.phase, Request: tc.request, PreviousClusterID: "old"}
 		r.Data = &v1alpha2.RecoveryData{Name: "a", Kind: tc.kind}
-		if got := intent.RecoveryDataOf(r); !reflect.DeepEqual(got, tc.want) {
+		if got := RecoveryDataOf(r); !reflect.DeepEqual(got, tc.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
 		}
-	}
-}
-
-func TestAVolumeThatIsTakenOverKeepsItsPreviousData(t *testing.T) {
-	aside := func(name, token, at string) corev1.PersistentVolumeClaim {
-		return corev1.PersistentVolumeClaim{
-			Name: name, Labels: map[string]string{v1alpha2.LabelSetAside: v1alpha2.SetAsideRecovered},
-			Annotations: map[string]string{
-				v1alpha2.AnnotationSetAsideAt: at, v1alpha2.AnnotationClusterToken: token, v1alpha2.AnnotationMemberID: "a1",
-			}}
-	}
-	pvcs := []corev1.PersistentVolumeClaim{
-		aside("a", "second", "2026-01-02T00:00:00Z"), aside("b", "second", "2026-01-02T00:00:05Z"), aside("c", "first", "2026-01-01T00:00:00Z"),
-	}
-	m, shared := &v1alpha2.EtcdMember{}, &pvcs[0]
-	m.Name, m.Spec.Subdirectory = "n", storage.Subdirectory(4)
-	storage.SetUnusedData(shared, []storage.UnusedData{{Directory: storage.SharedDirectory(4)}})
-	ReassignPVC(m, shared)
-	if unused := storage.UnusedDataOf(shared); len(unused) != 1 || storage.DirectoryOf(shared) != "member-4/data" ||
-		storage.IsSetAside(shared) {
-		t.Errorf("got %+v", shared.ObjectMeta)
-	}
-	if names, _ := storage.PreviousData(pvcs); !slices.Equal(names, []string{"a/data", "b"}) {
-		t.Errorf("the previous data is %v", names)
-	}
-	if storage.SetUnusedData(shared, []storage.UnusedData{{Directory: "member-4/data/"}}); len(storage.UnusedDataOf(shared)) > 0 {
-		t.Error("the data of the member counts as unused")
 	}
 }

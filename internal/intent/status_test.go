@@ -1,4 +1,4 @@
-package resource_test
+package intent
 
 import (
 	"encoding/json"
@@ -8,7 +8,6 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // After a rollback, version 0.5 of the operator creates members from status.observed alone. So status.observed must contain every
@@ -25,12 +24,12 @@ func TestObservedSpecHasWhatMembersNeed(t *testing.T) {
 	}
 	want := `{"replicas":3,"version":"3.6.16","storage":{"size":"2Gi","storageClassName":"fast"},"affinity":{"nodeAffinity":{}},` +
 		`"options":{"quotaBackendBytes":1073741824},"imagePullSecrets":[{"name":"pull"}]}`
-	got, err := json.Marshal(intent.ObservedSpec(c))
+	got, err := json.Marshal(ObservedSpec(c))
 	if err != nil || string(got) != want {
 		t.Errorf("got %s, %v\nwant %s", got, err, want)
 	}
 	c.Spec.Replicas, c.Spec.Version = new(int32(0)), "3.6.17"
-	if paused := intent.ObservedSpec(c); paused.Replicas != 0 || paused.Version != "3.6.17" {
+	if paused := ObservedSpec(c); paused.Replicas != 0 || paused.Version != "3.6.17" {
 		t.Errorf("a paused cluster has %+v", paused)
 	}
 }

@@ -1,10 +1,9 @@
-package resource
+package intent
 
 import (
 	"testing"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 // Controllers that read the stored EtcdCluster must recognize a failed version that spec.version does not name.
@@ -14,10 +13,10 @@ func TestFailedVersionOutsideTheSpecIsNotUsed(t *testing.T) {
 		c.Spec.Version = "3.6.17"
 		c.Status = v1alpha2.EtcdClusterStatus{
 			WantedVersion: "3.6.17", Patches: patches, Template: &v1alpha2.MemberTemplate{Version: "3.6.11"},
-			Rollout: &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: intent.TemplateHash(intent.Template(c))}},
+			Rollout: &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{Template: TemplateHash(Template(c))}},
 		}
 		c.Spec.Version = stored
-		if got := intent.WantedVersion(intent.WithoutFailedSettings(c)); got != "3.6.11" || c.Spec.Version != stored {
+		if got := WantedVersion(WithoutFailedSettings(c)); got != "3.6.11" || c.Spec.Version != stored {
 			t.Errorf("spec.version %q: got %s, and the spec has %q", stored, got, c.Spec.Version)
 		}
 	}
@@ -28,9 +27,9 @@ func TestRequestVersionSkipsAllPatchesThatOverrideIt(t *testing.T) {
 		c := &v1alpha2.EtcdCluster{}
 		c.Spec.UpdateStrategy.Patches = &v1alpha2.PatchSchedule{}
 		c.Status.Patches = &v1alpha2.PatchStatus{Version: "3.6.16", Target: "3.6.17"}
-		intent.RequestVersion(c, version)
-		if got := c.Annotations[v1alpha2.AnnotationSkipPatches]; got != want || intent.WantedVersion(c) != version {
-			t.Errorf("%s: gets %s and skips %q, want %q", version, intent.WantedVersion(c), got, want)
+		RequestVersion(c, version)
+		if got := c.Annotations[v1alpha2.AnnotationSkipPatches]; got != want || WantedVersion(c) != version {
+			t.Errorf("%s: gets %s and skips %q, want %q", version, WantedVersion(c), got, want)
 		}
 	}
 }
@@ -38,7 +37,7 @@ func TestRequestVersionSkipsAllPatchesThatOverrideIt(t *testing.T) {
 func TestASkippedPatchMayBeWrittenAsItsTag(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{}
 	c.Annotations = map[string]string{v1alpha2.AnnotationSkipPatches: "3.6.15, v3.6.16"}
-	if got := intent.RaiseToPatch(c, "3.6.14", "3.6.16"); got != "3.6.14" {
+	if got := RaiseToPatch(c, "3.6.14", "3.6.16"); got != "3.6.14" {
 		t.Errorf("the cluster gets %s", got)
 	}
 }

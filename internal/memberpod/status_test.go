@@ -1,11 +1,9 @@
-package resource
+package memberpod
 
 import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-
-	"github.com/cozystack/etcd-operator/internal/memberpod"
 )
 
 // Each case changes a failed Pod whose etcd container was never created. The result matters:
@@ -33,12 +31,12 @@ func TestNeverRan(t *testing.T) {
 		"it rejected a Pod in memory":   {func(p *pod, _ *container) { p.Status, p.Spec.Volumes = rejected, nil }, false},
 	} {
 		p := &pod{}
-		p.Spec.Volumes = []corev1.Volume{{Name: memberpod.VolumeData,
+		p.Spec.Volumes = []corev1.Volume{{Name: VolumeData,
 			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}
 		p.Status.Phase = corev1.PodFailed
-		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: memberpod.EtcdContainer, State: ended}}
+		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: EtcdContainer, State: ended}}
 		tt.change(p, &p.Status.ContainerStatuses[0])
-		if got := memberpod.NeverRan(p); got != tt.want {
+		if got := NeverRan(p); got != tt.want {
 			t.Errorf("%s: NeverRan says %v", name, got)
 		}
 	}
