@@ -325,7 +325,7 @@ func (f formats) json(kind, path string, of reflect.Type) {
 func (f formats) commands() {
 	flags, o := pflag.NewFlagSet("", pflag.ContinueOnError), manager.Options{}
 	o.AddFlags(flags, func(name string) string { f.add("variable", name); return "" })
-	flags.VisitAll(func(flag *pflag.Flag) { f.add("flag", "--"+flag.Name, flag.DefValue) })
+	flags.VisitAll(func(one *pflag.Flag) { f.add("flag", "--"+one.Name, one.DefValue) })
 	metrics.New(describer(func(d *prometheus.Desc) {
 		f.add("metric", regexp.MustCompile(`help: ".*?", `).ReplaceAllString(d.String(), ""))
 	}))

@@ -62,15 +62,15 @@ func (p *pointTest) damage(name string) {
 }
 
 // beginTimeline goes on with another cluster ID, which has no snapshot yet.
-func (p *pointTest) beginTimeline(timeline archive.Timeline, revision int64) {
+func (p *pointTest) beginTimeline(timeline archive.Timeline, wanted int64) {
 	timeline.Start = p.primary.Now.Add(10 * time.Second)
 	p.primary = archivetest.New(p.t, p.memory, timeline)
-	p.primary.StartAt(revision)
+	p.primary.StartAt(wanted)
 	p.write("of " + timeline.ID)
 }
 
 // fetches runs the fetch, and returns the revision at which the cluster would begin.
-func (p *pointTest) fetches(revision int64, value string) (floor int64) {
+func (p *pointTest) fetches(wanted int64, value string) (floor int64) {
 	p.t.Helper()
 	report, err := p.run(p.t.Context())
 	p.must(err)
@@ -79,8 +79,8 @@ func (p *pointTest) fetches(revision int64, value string) (floor int64) {
 	p.must(err)
 	data, err := os.ReadFile(p.task.File)
 	p.must(err)
-	if point.Revision != revision || facts.Revision != revision || !bytes.Contains(data, []byte(value)) {
-		p.t.Fatalf("reported %+v, and fetched revision %d; want %d with the value %q", point, facts.Revision, revision, value)
+	if point.Revision != wanted || facts.Revision != wanted || !bytes.Contains(data, []byte(value)) {
+		p.t.Fatalf("reported %+v, and fetched revision %d; want %d with the value %q", point, facts.Revision, wanted, value)
 	}
 	p.must(readRecord(p.task.File+launcher.FloorSuffix, &floor))
 	return floor

@@ -84,10 +84,10 @@ func (m *Metrics) recentSenders(endpoint string, received map[uint64]float64) []
 	last := m.scrapes[endpoint]
 	next := scrape{seen: now, senders: map[uint64]counterValue{}}
 	var peers []uint64
-	for from, bytes := range received {
+	for from, size := range received {
 		s, known := last.senders[from]
-		if !known || s.bytes != bytes {
-			s = counterValue{bytes: bytes, since: now}
+		if !known || s.bytes != size {
+			s = counterValue{bytes: size, since: now}
 		}
 		next.senders[from] = s
 		if now.Sub(s.since) < SilenceLimit {

@@ -70,18 +70,18 @@ func DisruptionBudgetName(cluster string) string { return cluster }
 // Host returns the DNS name of a member. It does not contain the domain of the Kubernetes cluster, because certificates
 // that users provide do not contain it either.
 func Host(member, cluster, namespace string) string {
-	return HostUnder(HeadlessServiceName(cluster), member, namespace)
+	return HostInService(HeadlessServiceName(cluster), member, namespace)
 }
 
-// HostIn returns the DNS name that a new member of c gets.
-func HostIn(c *v1alpha2.EtcdCluster, member string) string {
-	return HostUnder(HeadlessServiceOf(c), member, c.Namespace)
+// HostOfNewMember returns the DNS name that a new member of c gets.
+func HostOfNewMember(c *v1alpha2.EtcdCluster, member string) string {
+	return HostInService(HeadlessServiceOf(c), member, c.Namespace)
 }
 
 // HostOf returns the DNS name of m. A member that was taken over from another operator may use a headless Service other than its
 // cluster's.
 func HostOf(m *v1alpha2.EtcdMember) string {
-	return HostUnder(HeadlessServiceOfMember(m), m.Name, m.Namespace)
+	return HostInService(HeadlessServiceOfMember(m), m.Name, m.Namespace)
 }
 
 // HeadlessServiceOfMember returns the name of the Service that gives m its DNS name.
@@ -89,8 +89,8 @@ func HeadlessServiceOfMember(m *v1alpha2.EtcdMember) string {
 	return cmp.Or(m.Spec.HeadlessService, HeadlessServiceName(m.Spec.ClusterName))
 }
 
-// HostUnder returns the DNS name that a headless Service gives a member.
-func HostUnder(service, member, namespace string) string {
+// HostInService returns the DNS name that a headless Service gives a member.
+func HostInService(service, member, namespace string) string {
 	return fmt.Sprintf("%s.%s.%s.svc", member, service, namespace)
 }
 

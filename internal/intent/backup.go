@@ -82,9 +82,9 @@ func VerificationVersion(s *v1alpha2.EtcdSnapshot, c *v1alpha2.EtcdCluster) stri
 	return version
 }
 
-// ForBackups returns c with the settings for backup Pods. They keep the members' ServiceAccount while the startup check cannot run with a
-// new one, so that a wrong name stops no backup.
-func ForBackups(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
+// WithBackupSettings returns c with the settings for backup Pods. They keep the members' ServiceAccount while the startup check cannot run
+// with a new one, so that a wrong name stops no backup.
+func WithBackupSettings(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 	settings := WithoutFailedSettings(c)
 	recorded := c.Status.Template
 	if recorded == nil || recorded.ServiceAccountName == settings.Spec.ServiceAccountName || !isStartupCheckPrevented(c) {

@@ -10,7 +10,7 @@ import (
 
 // RestartForClients requests a new Pod with unchanged settings, so that clients reconnect. It records the restart in spec.clientsFreed.
 func RestartForClients(m *v1alpha2.EtcdMember, times int, now time.Time) {
-	RequestRestart(m, StartHash(TemplateOf(m)))
+	RequestNewPod(m, StartHash(TemplateOf(m)))
 	m.Spec.ClientsFreed = &v1alpha2.ClientsFreed{Time: metav1.NewTime(now), Times: int32(times), Start: m.Spec.Start}
 }
 

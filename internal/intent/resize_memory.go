@@ -66,8 +66,8 @@ func GiveMemory(m *v1alpha2.EtcdMember, r corev1.ResourceRequirements) {
 	}
 }
 
-// TargetFor returns the rollout target for m: target, with the raised memory of m if KeepsMemory is true.
-func TargetFor(target *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) *v1alpha2.EtcdCluster {
+// WithMemoryOf returns the rollout target for m: target, with the raised memory of m if KeepsMemory is true.
+func WithMemoryOf(target *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) *v1alpha2.EtcdCluster {
 	if !KeepsMemory(m) || !HasMoreMemory(m.Spec.Resources, ResourcesOf(target)) {
 		return target
 	}

@@ -139,9 +139,9 @@ func FailedRollout(c *v1alpha2.EtcdCluster) *v1alpha2.FailedRollout {
 	return c.Status.Rollout.Failed
 }
 
-// Target returns c with the settings that its members should have now. If mayRollOut is true, that is c itself. Otherwise it is a copy that
-// is rolled back to status.template, the last known good template. Fields outside the template always come from the spec.
-func Target(c *v1alpha2.EtcdCluster, mayRollOut bool) *v1alpha2.EtcdCluster {
+// RolloutTarget returns c with the settings that its members should have now. If mayRollOut is true, that is c itself. Otherwise it is a
+// copy that is rolled back to status.template, the last known good template. Fields outside the template always come from the spec.
+func RolloutTarget(c *v1alpha2.EtcdCluster, mayRollOut bool) *v1alpha2.EtcdCluster {
 	if mayRollOut || c.Status.Template == nil {
 		return c
 	}
@@ -164,7 +164,7 @@ func WithoutFailedSettings(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 	}
 	rolledBack := r.Failed != nil && r.Failed.Template == TemplateHash(Template(c))
 	refused := r.Rehearsal != nil && r.Rehearsal.Result == v1alpha2.RehearsalFailed && r.Rehearsal.Template == StartupCheckHash(c)
-	return Target(c, !rolledBack && !refused)
+	return RolloutTarget(c, !rolledBack && !refused)
 }
 
 // WantedVersion returns the version of etcd that c asks for. It is empty if the spec leaves it to the operator, and the operator has not

@@ -117,7 +117,7 @@ func StageOf(c *v1alpha2.EtcdCluster, p identity.Plane) v1alpha2.TLSStage {
 
 // DesiredPeerURL returns the URL at which a new member of the cluster should listen for other members.
 func DesiredPeerURL(c *v1alpha2.EtcdCluster, member string) string {
-	return fmt.Sprintf("%s://%s:%d", identity.Scheme(peersRequireTLS(c)), identity.HostIn(c, member), identity.PeerPort)
+	return fmt.Sprintf("%s://%s:%d", identity.Scheme(peersRequireTLS(c)), identity.HostOfNewMember(c, member), identity.PeerPort)
 }
 
 // peersRequireTLS reports whether members should accept only TLS connections from each other.

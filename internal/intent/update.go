@@ -28,14 +28,14 @@ func UpdateForRestart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, peerURL s
 	ReopenResize(c, m)
 	ApplyFields(c, m, ofClass(Restart))
 	m.Spec.PeerURL = peerURL
-	RequestRestart(m, before)
+	RequestNewPod(m, before)
 	if onDelete {
 		m.Spec.UpdateStrategy = &v1alpha2.UpdateStrategy{Type: v1alpha2.UpdateOnDelete}
 	}
 }
 
-// RequestRestart lets the operator replace the Pod of m. before is the hash of its settings until now.
-func RequestRestart(m *v1alpha2.EtcdMember, before string) {
+// RequestNewPod lets the operator replace the Pod of m. before is the hash of its settings until now.
+func RequestNewPod(m *v1alpha2.EtcdMember, before string) {
 	m.Spec.UpdateStrategy = nil
 	delete(m.Annotations, v1alpha2.AnnotationTemplate)
 	if after := StartHash(TemplateOf(m)); after != before { // otherwise only the restart itself is requested

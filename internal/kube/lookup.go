@@ -18,8 +18,8 @@ type Lookup struct {
 // ApplyToList implements client.ListOption.
 func (Lookup) ApplyToList(*client.ListOptions) {}
 
-// OfCluster looks up the snapshots or schedules whose clusterRef has this name.
-func OfCluster(name string) Lookup {
+// ByClusterRef looks up the snapshots or schedules whose clusterRef has this name.
+func ByClusterRef(name string) Lookup {
 	return Lookup{Index: "clusterRef", Key: name, Keys: func(o client.Object) []string {
 		switch o := o.(type) {
 		case *v1alpha2.EtcdSnapshot:

@@ -9,9 +9,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Mix returns a reader that uses override for the Go types of the examples, and base for all others. For example,
-// Mix(apiReader, cache, &corev1.Service{}) gets Services from the cache, which saves requests. ServiceList is a separate type.
-func Mix(base, override client.Reader, examples ...runtime.Object) client.Reader {
+// ReaderByType returns a reader that uses override for the Go types of the examples, and base for all others. For example,
+// ReaderByType(apiReader, cache, &corev1.Service{}) gets Services from the cache, which saves requests. ServiceList is a separate type.
+func ReaderByType(base, override client.Reader, examples ...runtime.Object) client.Reader {
 	return mixedReader{base, override, examples}
 }
 

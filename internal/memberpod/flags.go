@@ -28,8 +28,8 @@ const (
 
 // HasOldPeerURL reports whether a Pod was started with another peer URL than m has now.
 func HasOldPeerURL(pod *corev1.Pod, m *v1alpha2.EtcdMember) bool {
-	url := flagOf(pod, PeerURLFlag)
-	return url != "" && url != m.Spec.PeerURL
+	address := flagOf(pod, PeerURLFlag)
+	return address != "" && address != m.Spec.PeerURL
 }
 
 // etcdCommand returns the command line of etcd in a member's Pod. If the launcher starts etcd, that is its arguments after "--".
@@ -80,12 +80,12 @@ func VersionOf(pod *corev1.Pod) string {
 	return ""
 }
 
-// DataDirOfPod returns the data directory of etcd in a member's Pod.
-func DataDirOfPod(pod *corev1.Pod) string { return flagOf(pod, DataDirFlag) }
+// MountedDataDir returns the data directory of etcd in a member's Pod.
+func MountedDataDir(pod *corev1.Pod) string { return flagOf(pod, DataDirFlag) }
 
 // HostOfPod returns the DNS name of the member in a Pod of this cluster.
 func HostOfPod(pod *corev1.Pod, cluster string) string {
-	return identity.HostUnder(cmp.Or(pod.Spec.Subdomain, identity.HeadlessServiceName(cluster)), pod.Name, pod.Namespace)
+	return identity.HostInService(cmp.Or(pod.Spec.Subdomain, identity.HeadlessServiceName(cluster)), pod.Name, pod.Namespace)
 }
 
 // PeerHostOfPod returns the DNS name by which the other members know the member in a Pod. It may end with the domain of the Kubernetes

@@ -30,11 +30,11 @@ func IsInheritedPod(pod *corev1.Pod) bool {
 // is false for an in-memory member, which would lose its data.
 func HidesFailures(pod *corev1.Pod) bool { return IsInheritedPod(pod) && isOnVolume(pod) }
 
-// DataDirectoryOf returns the data directory of a member whose EtcdMember does not name it, relative to the root of the volume. pod
+// DataDirOnVolume returns the data directory of a member whose EtcdMember does not name it, relative to the root of the volume. pod
 // and pvc are nil if they do not exist.
 //
 // Members that this operator created may need it too: after a rollback, version 0.5 drops the fields that it does not know.
-func DataDirectoryOf(pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) string {
+func DataDirOnVolume(pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) string {
 	if pod != nil {
 		if directory, err := filepath.Rel(storage.DataRoot, flagOf(pod, DataDirFlag)); err == nil && filepath.IsLocal(directory) {
 			return directory
@@ -55,7 +55,7 @@ func DataDirectoryOf(pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) string 
 // InheritedDirectory returns where the inherited member m keeps its data, relative to the root of its volume. pod and pvc are nil if they
 // do not exist.
 func InheritedDirectory(m *v1alpha2.EtcdMember, pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) string {
-	return cmp.Or(strings.Trim(m.Annotations[identity.InheritedDataDirectory], "/"), DataDirectoryOf(pod, pvc))
+	return cmp.Or(strings.Trim(m.Annotations[identity.InheritedDataDirectory], "/"), DataDirOnVolume(pod, pvc))
 }
 
 // RunsCustomization reports whether a Pod of version 0.5 has the custom image and flags of m. Users may be able to write an

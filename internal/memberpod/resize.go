@@ -106,8 +106,8 @@ func IsResized(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
 	return AsksForSize(m, pod) && (running == nil || hasSizeOf(m, *running))
 }
 
-// Resized returns a copy of pod with the CPU and memory of m. Its init containers have exited, but nodes and quotas still count them.
-func Resized(m *v1alpha2.EtcdMember, pod *corev1.Pod, initContainers bool) *corev1.Pod {
+// WithSizeOf returns a copy of pod with the CPU and memory of m. Its init containers have exited, but nodes and quotas still count them.
+func WithSizeOf(m *v1alpha2.EtcdMember, pod *corev1.Pod, initContainers bool) *corev1.Pod {
 	pod, desired := pod.DeepCopy(), intent.WithDefaultRequests(m.Spec.Resources)
 	resize := func(all []corev1.Container) {
 		for i := range all {
@@ -151,7 +151,7 @@ func AddMemory(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, pod *corev1.Pod)
 		m.Spec.Resources = intent.WithMemory(m.Spec.Resources, intent.ResourcesOf(c))
 	}
 	intent.GiveMemory(m, intent.ResourcesOf(c))
-	intent.RequestRestart(m, before)
+	intent.RequestNewPod(m, before)
 }
 
 // MemoryLimit returns the memory limit of etcd in a Pod, which may come from a LimitRange. Without one, it returns math.MaxInt64.

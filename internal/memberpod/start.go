@@ -89,5 +89,7 @@ func hasSucceeded(s corev1.ContainerState) bool {
 	return s.Terminated != nil && s.Terminated.ExitCode == 0
 }
 
-// StoreAccess returns the resource versions that the Secrets from RestoreDependencies had when a Pod was created.
-func StoreAccess(pod *corev1.Pod) string { return pod.Annotations[v1alpha2.AnnotationStoreAccess] }
+// StoreSecretVersions returns the resource versions that the Secrets from RestoreDependencies had when a Pod was created.
+func StoreSecretVersions(pod *corev1.Pod) string {
+	return pod.Annotations[v1alpha2.AnnotationStoreAccess]
+}

@@ -129,7 +129,7 @@ func (s *State) setObjects(c *model.Cluster) {
 
 // remainingCopies returns the Pods and EtcdMembers that were recreated from a backup or an export. It skips terminating ones,
 // because a node that is down, or a finalizer, may delay their deletion indefinitely.
-func (s *State) remainingCopies() (copies []model.Copy) {
+func (s *State) remainingCopies() (copies []model.CopiedObject) {
 	for _, o := range s.Copies {
 		if o.GetDeletionTimestamp() == nil {
 			copies = append(copies, copyOf(o))
@@ -139,15 +139,15 @@ func (s *State) remainingCopies() (copies []model.Copy) {
 }
 
 // copyOf names a copied Pod or EtcdMember.
-func copyOf(o client.Object) model.Copy {
+func copyOf(o client.Object) model.CopiedObject {
 	if _, ok := o.(*corev1.Pod); ok {
-		return model.Copy{Kind: "Pod", Name: o.GetName()}
+		return model.CopiedObject{Kind: "Pod", Name: o.GetName()}
 	}
-	return model.Copy{Kind: "EtcdMember", Name: o.GetName()}
+	return model.CopiedObject{Kind: "EtcdMember", Name: o.GetName()}
 }
 
-// FindCopy returns the Pod or EtcdMember in s.Copies that a step of the planner names. It panics if there is none.
-func (s *State) FindCopy(named model.Copy) client.Object {
+// FindCopiedObject returns the Pod or EtcdMember in s.Copies that a step of the planner names. It panics if there is none.
+func (s *State) FindCopiedObject(named model.CopiedObject) client.Object {
 	return s.Copies[slices.IndexFunc(s.Copies, func(o client.Object) bool { return copyOf(o) == named })]
 }
 

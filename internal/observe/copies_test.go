@@ -62,7 +62,7 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := BuildCluster(s, time.Now())
-	want := []model.Copy{{Kind: "EtcdMember", Name: "restored"}, {Kind: "EtcdMember", Name: "former"}, {Kind: "Pod", Name: "restored"}}
+	want := []model.CopiedObject{{Kind: "EtcdMember", Name: "restored"}, {Kind: "EtcdMember", Name: "former"}, {Kind: "Pod", Name: "restored"}}
 	if !slices.Equal(c.Copies, want) {
 		t.Errorf("copies: got %v, want %v", c.Copies, want)
 	}
@@ -86,7 +86,7 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 	if s.Objects[model.DisruptionBudget] == nil {
 		t.Error("the budget of the cluster counts as that of a previous one, because of its label")
 	}
-	if named := s.FindCopy(model.Copy{Kind: "Pod", Name: "restored"}); named.GetUID() != "p1" {
-		t.Errorf("FindCopy returned %v, want the Pod with the UID p1", named)
+	if named := s.FindCopiedObject(model.CopiedObject{Kind: "Pod", Name: "restored"}); named.GetUID() != "p1" {
+		t.Errorf("FindCopiedObject returned %v, want the Pod with the UID p1", named)
 	}
 }

@@ -98,6 +98,6 @@ func (s *State) setInheritance(m *Member, p *model.Member) {
 		p.ID = ParseID(m.Object.Status.MemberID)
 	}
 	p.BeingDeleted = p.Inherited && !m.Object.DeletionTimestamp.IsZero()
-	p.VolumeShared = m.PVC == nil || storage.IsPVCShared(s.Cluster, m.PVC) || storage.IsRetained(m.PVC)
+	p.VolumeShared = m.PVC == nil || storage.IsPVCShared(s.Cluster, m.PVC) || storage.OutlivesCluster(m.PVC)
 	p.Labelled = (m.Pod == nil || isLabelled(m.Pod)) && (m.PVC == nil || isLabelled(m.PVC))
 }

@@ -235,7 +235,7 @@ func (s *State) addSuccessorPVC(c *corev1.PersistentVolumeClaim) {
 // isOwnPVC reports whether a volume belongs to this cluster. It adds retained volumes of a previous cluster to RetainedVolumes.
 func (s *State) isOwnPVC(c *corev1.PersistentVolumeClaim) bool {
 	uid := c.Labels[v1alpha2.LabelClusterUID]
-	if !storage.IsRetained(c) || uid == string(s.Cluster.UID) {
+	if !storage.OutlivesCluster(c) || uid == string(s.Cluster.UID) {
 		return s.isOurs("PersistentVolumeClaim", c)
 	}
 	if storage.IsRetainedVolume(c) {

@@ -133,11 +133,11 @@ func (ro *RolloutObserver) withPreviousVersion() *v1alpha2.EtcdCluster {
 // that is the template of the member with the newest version.
 func (ro *RolloutObserver) withPreviousTemplate() *v1alpha2.EtcdCluster {
 	if !ro.choice.Version.CannotRollBack {
-		return intent.Target(ro.cluster, false)
+		return intent.RolloutTarget(ro.cluster, false)
 	}
 	c := ro.cluster.DeepCopy()
 	c.Status.Template = newestTemplate(ro.members)
-	return intent.Target(c, false)
+	return intent.RolloutTarget(c, false)
 }
 
 // isGivenToMember reports whether a member was given the template of c.

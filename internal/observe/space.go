@@ -17,7 +17,7 @@ import (
 )
 
 // buildSpace returns the size of the smallest volume of a member, and the quota that the spec allows on it.
-func (s *State) buildSpace() (space model.Space) {
+func (s *State) buildSpace() (limits model.Space) {
 	for _, m := range s.Members {
 		size := intent.UsableSize(m.Object)
 		if m.PVC != nil {
@@ -25,17 +25,17 @@ func (s *State) buildSpace() (space model.Space) {
 				size = actual
 			}
 		}
-		if bytes := size.Value(); space.Volume == 0 || bytes < space.Volume {
-			space.Volume = bytes
-			space.Quota = intent.Quota(intent.OptionsOf(s.Cluster), size)
+		if bytes := size.Value(); limits.Volume == 0 || bytes < limits.Volume {
+			limits.Volume = bytes
+			limits.Quota = intent.Quota(intent.OptionsOf(s.Cluster), size)
 		}
 	}
-	return space
+	return limits
 }
 
 // buildHistory returns the newest revision, and the compaction that the operator has planned.
-func (s *State) buildHistory(now time.Time) model.History {
-	h := model.History{Revision: s.Revision(), Findings: s.compactions, BatchLimit: defaultCompactionBatch}
+func (s *State) buildHistory(now time.Time) model.KeyHistory {
+	h := model.KeyHistory{Revision: s.Revision(), Findings: s.compactions, BatchLimit: defaultCompactionBatch}
 	options := intent.OptionsOf(s.Cluster)
 	if options != nil {
 		h.HasRetention = options.AutoCompactionRetention != ""

@@ -70,7 +70,7 @@ func (o *Observer) readNewerTimelines(ctx context.Context, from client.Reader, s
 		return nil
 	}
 	var list v1alpha2.EtcdSnapshotList
-	if err := from.List(ctx, &list, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)); err != nil {
+	if err := from.List(ctx, &list, client.InNamespace(s.Cluster.Namespace), kube.ByClusterRef(s.Cluster.Name)); err != nil {
 		return listError(&list, err)
 	}
 	s.Standby = s.Standby.DeepCopy() // it may share the comparison with the cluster's status

@@ -35,7 +35,7 @@ func (ro *RolloutObserver) needsStartupCheck() bool {
 			equality.Semantic.DeepEqual(m.Object.Spec.Options, intent.OptionsOf(asked))
 	}
 	return ro.cluster.Status.Template != nil && !slices.ContainsFunc(ro.members, isGiven) &&
-		intent.NeedsStartupCheck(intent.Target(ro.cluster, false), asked)
+		intent.NeedsStartupCheck(intent.RolloutTarget(ro.cluster, false), asked)
 }
 
 // passedStartupCheck reports whether the desired template has passed the startup check, or needs none.

@@ -66,7 +66,7 @@ func (o *Observer) findMissingCertificates(ctx context.Context, s *State) {
 	settled := func(p *v1alpha2.PlaneTLSStatus) bool {
 		return p == nil || p.Phase == v1alpha2.TLSPhase(trust.PhaseSettled)
 	}
-	if tls := s.Cluster.Status.TLS; tls == nil || (settled(tls.Client) && settled(tls.Peer)) {
+	if recorded := s.Cluster.Status.TLS; recorded == nil || (settled(recorded.Client) && settled(recorded.Peer)) {
 		return
 	}
 	for _, m := range s.Members {

@@ -65,8 +65,8 @@ func TestMemberTargetUsesAvailableCertificates(t *testing.T) {
 		"with the operator's own certificate": {same, []client.Object{trust(bundle), secret("c-operator-tls")}, "", true},
 		"not with the certificate in another Secret": {same, []client.Object{trust(bundle), secret("theirs")},
 			"the operator's client certificate is missing", false},
-		"without a certificate if no member requires one": {func(_ *v1alpha2.EtcdCluster, tls *v1alpha2.EtcdMemberTLS) {
-			tls.ClientMTLS = false
+		"without a certificate if no member requires one": {func(_ *v1alpha2.EtcdCluster, settings *v1alpha2.EtcdMemberTLS) {
+			settings.ClientMTLS = false
 		}, []client.Object{trust(bundle), secret("c-operator-tls")}, "", false},
 		"with a certificate while a member requires one, whatever the spec says": {func(c *v1alpha2.EtcdCluster, _ *v1alpha2.EtcdMemberTLS) {
 			c.Spec.TLS = nil

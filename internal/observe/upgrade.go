@@ -201,12 +201,12 @@ func (s *State) setUpgradeConditions(v *model.Versions, now time.Time) {
 // expiringCertificates returns a message if server or peer certificates may expire while members are restarted.
 func (s *State) expiringCertificates(now time.Time) string {
 	tls := s.Cluster.Status.TLS
-	var client, peer *v1alpha2.PlaneTLSStatus
+	var clientPlane, peer *v1alpha2.PlaneTLSStatus
 	if tls != nil {
-		client = tls.Client
+		clientPlane = tls.Client
 		peer = tls.Peer
 	}
-	if wanted, _ := intent.WantsTLS(s.Cluster, identity.ClientPlane); wanted && expiresSoon(client, now) {
+	if wanted, _ := intent.WantsTLS(s.Cluster, identity.ClientPlane); wanted && expiresSoon(clientPlane, now) {
 		return "the members' server certificates expire within an hour or at an unknown time: see the condition TLSReady"
 	}
 	if intent.PeerTLSOf(s.Cluster) != nil && expiresSoon(peer, now) {
@@ -231,7 +231,7 @@ func (s *State) readSnapshotsIfNeeded(ctx context.Context, from client.Reader) e
 
 func (s *State) listSnapshots(ctx context.Context, from client.Reader) error {
 	var snapshots v1alpha2.EtcdSnapshotList
-	if err := from.List(ctx, &snapshots, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)); err != nil {
+	if err := from.List(ctx, &snapshots, client.InNamespace(s.Cluster.Namespace), kube.ByClusterRef(s.Cluster.Name)); err != nil {
 		return listError(&snapshots, err)
 	}
 	s.snapshots = nil
@@ -254,7 +254,7 @@ func (s *State) ReadSnapshots(ctx context.Context, from client.Reader) error {
 	}
 	s.schedules = nil
 	var schedules v1alpha2.EtcdSnapshotScheduleList
-	if err := from.List(ctx, &schedules, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)); err != nil {
+	if err := from.List(ctx, &schedules, client.InNamespace(s.Cluster.Namespace), kube.ByClusterRef(s.Cluster.Name)); err != nil {
 		return listError(&schedules, err)
 	}
 	for i := range schedules.Items {

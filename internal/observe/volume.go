@@ -93,7 +93,7 @@ func (classes storageClasses) canExpand(target *v1alpha2.EtcdCluster, m *Member)
 	}
 	seemsFixed := classes[name] == classUnknown && kube.ClassCannotExpand.IsIn(refusal)
 	isFixed := name == "" || classes[name] == classNotExpandable || seemsFixed
-	return !isFixed && !kube.PVCCannotShrink.IsIn(refusal) && !storage.Infeasible(m.PVC)
+	return !isFixed && !kube.PVCCannotShrink.IsIn(refusal) && !storage.IsSizeInfeasible(m.PVC)
 }
 
 // expansionCondition returns the member controller's condition for the expansion of m's volume, or nil.
@@ -180,10 +180,10 @@ func (s *State) wrongOwners() (differing []model.Ownership) {
 		}
 	}
 	for _, pvc := range pvcs {
-		retain := storage.Retains(s.Cluster, pvc)
+		retain := storage.ShouldRetain(s.Cluster, pvc)
 		ours := pvc.DeletionTimestamp == nil && !identity.IsCopy(pvc) &&
 			(storage.IsOwnedPVC(pvc, s.Cluster.UID) || s.inheritedOwner(pvc) != nil)
-		if ours && retain != storage.IsRetained(pvc) {
+		if ours && retain != storage.OutlivesCluster(pvc) {
 			differing = append(differing, model.Ownership{Volume: pvc.Name, Retain: retain})
 		}
 	}

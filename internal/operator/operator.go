@@ -81,8 +81,8 @@ func newObserver(s Settings, d Dependencies) *observe.Observer {
 		Dialer: d.Dialer, Peers: d.Peers, Certificates: d.Certificates, Locator: d.Locator, ReadFetch: d.ReadFetch,
 		Histories: observe.NewHistories(d.Clock), ClientURL: observe.ClientURL, AllowCustomization: s.AllowCustomization,
 		Images: s.EtcdImages,
-		NewerThanStandby: func(cluster string, st *v1alpha2.StandbyStatus, snapshots []v1alpha2.EtcdSnapshot) []v1alpha2.ArchivePoint {
-			return archive.NewerThanStandby(cluster, st, snapshots, nil)
+		NewerThanStandby: func(name string, st *v1alpha2.StandbyStatus, snapshots []v1alpha2.EtcdSnapshot) []v1alpha2.ArchivePoint {
+			return archive.NewerThanStandby(name, st, snapshots, nil)
 		},
 	}
 	if s.CanWatchNodes() {
@@ -120,7 +120,7 @@ func (o *Operator) wireMembers(s Settings, d Dependencies) {
 
 func (o *Operator) wireAccess(s Settings, d Dependencies) {
 	o.Certificate = &certificate.Reconciler{
-		Client: d.Client, APIReader: d.APIReader, Names: d.SecretNames, Certificates: d.Certificates,
+		Client: d.Client, APIReader: d.APIReader, SecretNames: d.SecretNames, CertificateReader: d.Certificates,
 		Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Random: d.Random,
 		ClientURL: observe.ClientURL, ClusterDomain: strings.Trim(s.ClusterDomain, "."), Grace: certificate.DefaultGrace,
 	}

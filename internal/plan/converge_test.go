@@ -197,7 +197,7 @@ var allowedEnds = map[string]func(*world) bool{
 
 	// A change waits for a member or a person.
 	"GrowRefused": func(w *world) bool { return w.count(isStayingMember) < w.want && !w.isSafeToAdd() },
-	"JoinRefused": func(w *world) bool { return w.any(isUnlistedJoiner) && !w.isSafeToAdd() },
+	"JoinRefused": func(w *world) bool { return w.any(isUnlistedNewMember) && !w.isSafeToAdd() },
 	"LearnerStarting": func(w *world) bool {
 		return w.any(w.lacksRoom) || (w.budgetSpent || w.reachable() < majority(w.voters())) &&
 			w.any(func(m realMember) bool { return m.role == model.Learner && isUnhealthy(m) })
@@ -221,7 +221,7 @@ var allowedEnds = map[string]func(*world) bool{
 }
 
 func isListedVoter(m realMember) bool         { return m.role == model.Voter && !isOrphanWithoutVolume(m) }
-func isUnlistedJoiner(m realMember) bool      { return m.role == model.Unlisted && !m.leaving }
+func isUnlistedNewMember(m realMember) bool   { return m.role == model.Unlisted && !m.leaving }
 func isOrphanWithoutVolume(m realMember) bool { return m.orphaned && (m.lost || m.volumeSetAside) }
 func isListedAndLeaving(m realMember) bool    { return m.role != model.Unlisted && m.leaving }
 

@@ -60,7 +60,7 @@ func describeJoin(c model.Cluster) string {
 	if c.Join == nil {
 		return ""
 	}
-	stoppable := c.External().MembersThat(func(m model.Member) bool { return safety.MayStop(c, m).Allowed() })
+	stoppable := c.External().MembersThat(func(m model.Member) bool { return safety.MayStopExternal(c, m).Allowed() })
 	return fmt.Sprintf("reached: %t, may stop: [%s]\n", join.HasReachedStage(c), model.MemberNames(stoppable))
 }
 
@@ -176,7 +176,7 @@ func isSafeRemoval(c model.Cluster, name string) bool {
 func checkStops(t *testing.T, c model.Cluster) {
 	t.Helper()
 	for _, m := range c.Join.External {
-		if safety.MayStop(c, m).Allowed() &&
+		if safety.MayStopExternal(c, m).Allowed() &&
 			(m.Leader() || !c.Join.Compared || c.Count(model.IsHealthyVoter) < 3 ||
 				!servesWithout(slices.Concat(c.Members, c.Join.External), m.ID, 0)) {
 			t.Fatalf("%s may stop, with [%s] beside [%s]", m.Name, model.MemberNames(c.Members), model.MemberNames(c.Join.External))

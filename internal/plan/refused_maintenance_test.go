@@ -37,7 +37,7 @@ func TestDefragmentationGoesOnIfAPolicyKeepsTheMemberInTheService(t *testing.T) 
 // etcd answers only when it has freed the pages, which takes longer than a call may in a large database.
 func TestClusterStaysReadyDuringALongEarlyCompaction(t *testing.T) {
 	c := parseCluster(t, &datadriven.TestData{Input: "a well leader uses-70\nb well uses-70\nc well uses-70"})
-	c.History = model.History{Revision: 6000, PlannedRevision: 4000, Since: time.Hour, UsedAtMark: testQuota / 2}
+	c.History = model.KeyHistory{Revision: 6000, PlannedRevision: 4000, Since: time.Hour, UsedAtMark: testQuota / 2}
 	c = afterFailureOf(t, c, model.CompactEarly{Revision: 4000}, "context deadline exceeded")
 	if d := Next(c); d.Status != progress.Ready {
 		t.Errorf("the cluster is %s, with the reason %s: %s", d.Status, d.Reason, d.Message)

@@ -150,7 +150,7 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *model.Cluster, a datadriv
 	case "copies":
 		for _, v := range a.Vals {
 			kind, name, _ := strings.Cut(v, " ")
-			c.Copies = append(c.Copies, model.Copy{Kind: kind, Name: name})
+			c.Copies = append(c.Copies, model.CopiedObject{Kind: kind, Name: name})
 		}
 	case "orphans":
 		for _, v := range a.Vals {

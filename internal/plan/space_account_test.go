@@ -33,7 +33,7 @@ func TestAdviceForAFullDatabaseFollowsItsContents(t *testing.T) {
 			restarted.Leases = 0
 			tracker := compaction.Tracker{}.Next(compaction.Round{Members: []compaction.Member{{Metrics: &tc.metrics}, {Metrics: &restarted}}})
 			tracker = tracker.Next(compaction.Round{Members: []compaction.Member{{Name: "its metrics cannot be read"}}})
-			c.History = model.History{Retention: compaction.Retention{Period: 1000 * time.Hour}, Findings: tracker.Findings}
+			c.History = model.KeyHistory{Retention: compaction.Retention{Period: 1000 * time.Hour}, Findings: tracker.Findings}
 			if got := Available(c).Message; !strings.Contains(got, tc.status) || strings.Contains(got, "delete keys") {
 				t.Errorf("the status says %q", got)
 			}

@@ -63,7 +63,7 @@ func TestOldEtcdIsDefragmentedIfAnyMemberReportsFreeSpace(t *testing.T) {
 	for version, begins := range map[string]bool{"3.5.11": true, "3.5.19": true, "3.5.20": false, "3.6.17": false} {
 		c := model.Cluster{Want: 3, ClusterID: 1, HasMemberList: true, Alarms: []model.Alarm{{ID: 1}},
 			Members: []model.Member{{Name: "a"}, {Name: "b"}, {Name: "c"}}}
-		c.History = model.History{Revision: 9, PlannedRevision: 9, Compacted: true, Since: lifecycle.CountingTimeout}
+		c.History = model.KeyHistory{Revision: 9, PlannedRevision: 9, Compacted: true, Since: lifecycle.CountingTimeout}
 		for i := range c.Members {
 			words["well"](&c.Members[i])
 			words["database-full"](&c.Members[i])

@@ -48,7 +48,9 @@ func (w *world) observeActivities(c *model.Cluster) {
 		c.Activities.SnapshotRunning = model.Yes
 	}
 	if w.noSpace {
-		c.Alarms, c.History = []model.Alarm{{}}, model.History{Revision: 9, PlannedRevision: 9, Compacted: true, Since: lifecycle.CountingTimeout}
+		c.Alarms, c.History = []model.Alarm{{}}, model.KeyHistory{
+			Revision: 9, PlannedRevision: 9, Compacted: true, Since: lifecycle.CountingTimeout,
+		}
 	}
 }
 

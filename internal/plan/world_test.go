@@ -239,7 +239,7 @@ func (w *world) act(s model.Step) error {
 	case model.RecordCluster:
 		w.formed = true
 	case model.CreateMember:
-		return w.createJoiner()
+		return w.createNewMember()
 	case model.RecordMember:
 		m := w.memberAt(s.Member)
 		m.recorded, m.recordedVoter, m.volumeRecordsVote = true, s.Voter, s.Voter && !w.memory
@@ -335,7 +335,7 @@ func (w *world) create(m realMember) error {
 	return nil
 }
 
-func (w *world) createJoiner() error {
+func (w *world) createNewMember() error {
 	var c model.Cluster
 	w.observe(&c)
 	err := w.create(realMember{ready: true})

@@ -28,7 +28,7 @@ func maintain(c *v1alpha2.EtcdCluster, objects []resource.Object) {
 		case *corev1.Pod:
 			resource.RefreshPod(desired, o)
 		case *corev1.PersistentVolumeClaim:
-			resource.MarkPVC(member(c), o)
+			resource.RecordMemberOnPVC(member(c), o)
 		case *corev1.Secret:
 			identity.AddMetadata(c, o)
 		default:

@@ -192,13 +192,13 @@ func FinalRevisionPod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster,
 		Location: RestoreMemberData(identity.PVCNameOf(m), directory).Source, Exact: true, MemberData: true, EtcdVersion: m.Spec.Version,
 	}
 	in.Kind = task.Inspect
-	pod := volumePod(intent.ForBackups(c), FinalRevisionPodName(s, c, m.Name), componentFinalRevision, t, in)
+	pod := volumePod(intent.WithBackupSettings(c), FinalRevisionPodName(s, c, m.Name), componentFinalRevision, t, in)
 	setScheduleOwner(pod, s, c)
 	return pod
 }
 
 func archivePod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, component string, t task.Task, in AgentIntent) *corev1.Pod {
-	c = intent.ForBackups(c)
+	c = intent.WithBackupSettings(c)
 	resources := s.Spec.Resources
 	if len(resources.Limits) == 0 {
 		resources = agentResources(c.Spec.Resources, in.Kind)

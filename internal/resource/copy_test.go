@@ -24,10 +24,10 @@ func TestVolumesKeepPruningToolsAway(t *testing.T) {
 	existing := created.DeepCopy()
 	existing.UID = "v1"
 	existing.Annotations = map[string]string{v1alpha2.AnnotationMemberUID: "m1", "kustomize.toolkit.fluxcd.io/prune": "theirs"}
-	if IsMarked(m, existing) {
+	if IsMemberRecordedOnPVC(m, existing) {
 		t.Error("a volume without the annotations counts as marked, so it would never get them")
 	}
-	MarkPVC(m, existing)
+	RecordMemberOnPVC(m, existing)
 	for _, pvc := range []*corev1.PersistentVolumeClaim{created, existing} {
 		for key, want := range map[string]string{
 			"argocd.argoproj.io/sync-options":    "Prune=false,Delete=false",
@@ -44,7 +44,7 @@ func TestVolumesKeepPruningToolsAway(t *testing.T) {
 	if got := existing.Annotations["kustomize.toolkit.fluxcd.io/prune"]; got != "theirs" {
 		t.Errorf("the existing value of the Flux annotation was replaced by %q", got)
 	}
-	if !IsMarked(m, existing) {
+	if !IsMemberRecordedOnPVC(m, existing) {
 		t.Error("the volume does not count as marked after MarkClaim, so it would be written again and again")
 	}
 }

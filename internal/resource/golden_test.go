@@ -134,7 +134,7 @@ func TestGolden(t *testing.T) {
 		CredentialsSecretRef: &corev1.LocalObjectReference{Name: "s3"}, CASecretRef: &corev1.LocalObjectReference{Name: "s3-ca"},
 	}}), restoredMember(full, v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups", SubPath: "db/now.db.zst"}})
 	fetching := first
-	fetching.StoreAccess = "s3=12,s3-ca=13"
+	fetching.StoreSecretVersions = "s3=12,s3-ca=13"
 	agent := resource.AgentIntent{OperatorImage: "operator:dev"}
 	joining := member(plain)
 	joining.Spec.Bootstrap = false

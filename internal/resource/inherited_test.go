@@ -154,7 +154,7 @@ func TestSettingsAreReadFromInheritedPods(t *testing.T) {
 	pod := inheritedPod(m)
 	own := resource.Pod(m, resource.PodIntent{EtcdRepository: "registry.example/etcd"})
 	for name, p := range map[string]*corev1.Pod{"inherited": pod, "own": own} {
-		if got := memberpod.DataDirectoryOf(p, nil); got != "." {
+		if got := memberpod.DataDirOnVolume(p, nil); got != "." {
 			t.Errorf("%s: the data directory is %q", name, got)
 		}
 		if got := memberpod.VersionOf(p); got != "3.6.16" {
@@ -224,7 +224,7 @@ func TestLabelsOfInheritedObjectsStayExceptTheComponent(t *testing.T) {
 	m := inheritedMember(inheritedClusters()["plain"])
 	pvc := inheritedPVC()
 	pod := inheritedPod(m)
-	resource.MarkPVC(m, pvc)
+	resource.RecordMemberOnPVC(m, pvc)
 	resource.RefreshPod(resource.Pod(m, resource.PodIntent{}), pod)
 	for name, o := range map[string]metav1.Object{"claim": pvc, "Pod": pod} {
 		want := inheritedLabels()
@@ -263,7 +263,7 @@ func TestAnInheritedPVCBelongsToTheCluster(t *testing.T) {
 	if diff := cmp.Diff(shared.OwnerReferences, pvc.OwnerReferences); diff != "" {
 		t.Errorf("a second ShareClaim or ApplyRetention changes the owners:\n%s", diff)
 	}
-	if !storage.IsPVCShared(c, pvc) || !storage.IsOwnedPVC(pvc, c.UID) || storage.IsRetained(pvc) || identity.IsCopy(pvc) {
+	if !storage.IsPVCShared(c, pvc) || !storage.IsOwnedPVC(pvc, c.UID) || storage.OutlivesCluster(pvc) || identity.IsCopy(pvc) {
 		t.Errorf("the claim does not count as one of the cluster: %v", pvc.OwnerReferences)
 	}
 	if !identity.ControlledBy(pvc, "member-uid") || len(pvc.OwnerReferences) != 2 || pvc.OwnerReferences[1].Controller != nil {
@@ -271,7 +271,7 @@ func TestAnInheritedPVCBelongsToTheCluster(t *testing.T) {
 	}
 
 	pvc.OwnerReferences = pvc.OwnerReferences[1:] // the EtcdMember was deleted
-	if !storage.IsOwnedPVC(pvc, c.UID) || storage.IsRetained(pvc) {
+	if !storage.IsOwnedPVC(pvc, c.UID) || storage.OutlivesCluster(pvc) {
 		t.Error("the claim does not belong to the cluster without its EtcdMember")
 	}
 }
@@ -285,8 +285,8 @@ func TestAnInheritedMemberIsCreatedAgainForItsVolume(t *testing.T) {
 	if storage.IsInheritedPVC(pvc) {
 		t.Error("the claim counts as inherited before MarkClaim has annotated it")
 	}
-	resource.MarkPVC(m, pvc)
-	if !resource.IsMarked(m, pvc) || !storage.IsInheritedPVC(pvc) {
+	resource.RecordMemberOnPVC(m, pvc)
+	if !resource.IsMemberRecordedOnPVC(m, pvc) || !storage.IsInheritedPVC(pvc) {
 		t.Errorf("the claim does not show its member: %v", pvc.Annotations)
 	}
 	again := resource.Member(c, resource.MemberIntent{Ordinal: 2, Volume: pvc})
@@ -302,13 +302,13 @@ func TestAnInheritedMemberIsCreatedAgainForItsVolume(t *testing.T) {
 func TestAnInheritedPVCCanOutliveTheCluster(t *testing.T) {
 	c, pvc := plainCluster(), inheritedPVC()
 	storage.SharePVC(c, pvc)
-	resource.MarkPVC(inheritedMember(c), pvc)
+	resource.RecordMemberOnPVC(inheritedMember(c), pvc)
 	storage.ApplyRetention(c, pvc)
-	if len(pvc.OwnerReferences) > 0 || !storage.IsRetained(pvc) || !storage.IsOwnedPVC(pvc, c.UID) {
+	if len(pvc.OwnerReferences) > 0 || !storage.OutlivesCluster(pvc) || !storage.IsOwnedPVC(pvc, c.UID) {
 		t.Errorf("the claim does not count as retained for the cluster; its owners are %v", pvc.OwnerReferences)
 	}
 	storage.ApplyRetention(withPolicy(v1alpha2.VolumeDelete), pvc)
-	if !identity.ControlledBy(pvc, c.UID) || storage.IsRetained(pvc) {
+	if !identity.ControlledBy(pvc, c.UID) || storage.OutlivesCluster(pvc) {
 		t.Errorf("the claim would not be deleted with the cluster: %v", pvc.OwnerReferences)
 	}
 }
@@ -326,7 +326,7 @@ func TestAnInheritedMemberCanHaveAnotherHeadlessService(t *testing.T) {
 		identity.MetricsURL(m) != "http://"+host+":2381" {
 		t.Error("the DNS name does not have the headless Service")
 	}
-	if got := memberpod.DataDirectoryOf(pod, nil); got != "default.etcd" {
+	if got := memberpod.DataDirOnVolume(pod, nil); got != "default.etcd" {
 		t.Errorf("the data directory is %s", got)
 	}
 }
@@ -338,7 +338,7 @@ func TestTheDataDirectoryIsFoundFromThePodOrThePVC(t *testing.T) {
 	c := plainCluster()
 	m, marked := inheritedMember(c), inheritedPVC()
 	m.Spec.DataDirectory = "default.etcd"
-	resource.MarkPVC(m, marked)
+	resource.RecordMemberOnPVC(m, marked)
 	own := member(c)
 	for name, tt := range map[string]struct {
 		pod  *corev1.Pod
@@ -354,7 +354,7 @@ func TestTheDataDirectoryIsFoundFromThePodOrThePVC(t *testing.T) {
 		"a Pod that names no data directory":       {&corev1.Pod{}, inheritedPVC(), "."},
 		"without Pod and claim, as in version 0.5": {nil, nil, "."},
 	} {
-		if got := memberpod.DataDirectoryOf(tt.pod, tt.pvc); got != tt.want {
+		if got := memberpod.DataDirOnVolume(tt.pod, tt.pvc); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}

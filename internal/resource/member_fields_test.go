@@ -125,7 +125,7 @@ func TestEverySettingReachesTheMemberItsTemplateAndItsPod(t *testing.T) {
 func TestRollbackRestoresEveryFieldOfTheTemplate(t *testing.T) {
 	c := plainCluster()
 	fill(reflect.ValueOf(&c.Status.Template).Elem(), "recorded")
-	want, got := reflect.ValueOf(*c.Status.Template), reflect.ValueOf(intent.Template(intent.Target(c, false)))
+	want, got := reflect.ValueOf(*c.Status.Template), reflect.ValueOf(intent.Template(intent.RolloutTarget(c, false)))
 	for _, f := range reflect.VisibleFields(want.Type()) {
 		if !equality.Semantic.DeepEqual(want.FieldByIndex(f.Index).Interface(), got.FieldByIndex(f.Index).Interface()) {
 			t.Errorf("a rollback loses MemberTemplate.%s: it needs a row in MemberFields, and a field in both specs", f.Name)

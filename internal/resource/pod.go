@@ -44,8 +44,8 @@ type PodIntent struct {
 	ReplacesRoot bool
 	// Peers are the addresses of the other members, by their DNS names.
 	Peers map[string]string
-	// StoreAccess holds the resource versions of the Secrets that give access to the snapshot that the member starts from.
-	StoreAccess string
+	// StoreSecretVersions holds the resource versions of the Secrets that give access to the snapshot that the member starts from.
+	StoreSecretVersions string
 	// Proxy holds the environment variables, such as HTTPS_PROXY, for the container that fetches the snapshot.
 	Proxy []corev1.EnvVar
 }

@@ -34,10 +34,10 @@ func PVC(m *v1alpha2.EtcdMember) *corev1.PersistentVolumeClaim {
 	return pvc
 }
 
-// MarkPVC updates the labels and annotations of the PVC of m, so that the PVC shows whose data it holds even after the
+// RecordMemberOnPVC updates the labels and annotations of the PVC of m, so that the PVC shows whose data it holds even after the
 // EtcdMember is gone. It records the member ID once the member has run on the PVC and, for a member taken over from another
 // operator, where the data is. It keeps the annotations that say for which member and with which UID the PVC was created.
-func MarkPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
+func RecordMemberOnPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	identity.SetAdded(pvc, m.Spec.AdditionalMetadata)
 	SetLabels(PVC(m), pvc)
 	identity.PreventPruning(pvc)
@@ -63,20 +63,20 @@ func MarkPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	}
 }
 
-// IsMarked reports whether MarkPVC would change nothing.
-func IsMarked(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) bool {
+// IsMemberRecordedOnPVC reports whether RecordMemberOnPVC would change nothing.
+func IsMemberRecordedOnPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) bool {
 	marked := pvc.DeepCopy()
-	MarkPVC(m, marked)
+	RecordMemberOnPVC(m, marked)
 	return equality.Semantic.DeepEqual(marked.ObjectMeta, pvc.ObjectMeta)
 }
 
-// MarkInheritedPVC records the data directory and the headless Service of the inherited member m on its PVC, in addition to what
-// MarkPVC records. Once the PVC has no owner, only these marks show how to use its data again.
-func MarkInheritedPVC(m *v1alpha2.EtcdMember, pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) {
+// RecordInheritedMemberOnPVC records the data directory and the headless Service of the inherited member m on its PVC, in addition to what
+// RecordMemberOnPVC records. Once the PVC has no owner, only these marks show how to use its data again.
+func RecordInheritedMemberOnPVC(m *v1alpha2.EtcdMember, pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) {
 	marked := m.DeepCopy()
 	marked.Spec.DataDirectory = memberpod.InheritedDirectory(m, pod, pvc)
 	marked.Spec.HeadlessService = m.Annotations[identity.InheritedServiceName]
-	MarkPVC(marked, pvc)
+	RecordMemberOnPVC(marked, pvc)
 }
 
 // ReassignPVC gives m a volume that was set aside. The data on it stays, and is recorded as unused.
@@ -94,6 +94,6 @@ func ReassignPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	if !m.Spec.Bootstrap {
 		pvc.Annotations[v1alpha2.AnnotationMemberUID] = string(m.UID)
 	}
-	MarkPVC(m, pvc)
+	RecordMemberOnPVC(m, pvc)
 	storage.SetUnusedData(pvc, storage.UnusedDataOf(pvc)) // without the directory of m
 }

@@ -138,7 +138,7 @@ func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in 
 // withRecordedAccess returns the spec of c, plus the tolerations and pull Secrets of status.template. A user may have just broken or just
 // fixed the spec, so neither is trusted alone. If their schedulers differ, the default scheduler is used.
 func withRecordedAccess(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdClusterSpec {
-	spec, recorded := c.Spec.DeepCopy(), intent.Target(c, false).Spec
+	spec, recorded := c.Spec.DeepCopy(), intent.RolloutTarget(c, false).Spec
 	spec.Tolerations = appendMissing(spec.Tolerations, recorded.Tolerations)
 	spec.ImagePullSecrets = appendMissing(spec.ImagePullSecrets, recorded.ImagePullSecrets)
 	if spec.SchedulerName != recorded.SchedulerName {
@@ -158,7 +158,7 @@ func appendMissing[T any](all, more []T) []T {
 
 // WithRecordedResources returns a copy of an inspection or cleanup Pod with the priority, ServiceAccount and limits of status.template.
 func WithRecordedResources(c *v1alpha2.EtcdCluster, pod *corev1.Pod) *corev1.Pod {
-	pod, recorded := pod.DeepCopy(), intent.Target(c, false).Spec
+	pod, recorded := pod.DeepCopy(), intent.RolloutTarget(c, false).Spec
 	pod.Spec.PriorityClassName = recorded.PriorityClassName
 	pod.Spec.ServiceAccountName = recorded.ServiceAccountName
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {

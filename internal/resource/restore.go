@@ -99,7 +99,7 @@ func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod, t t
 	if from := m.Spec.Restore.Source; task.InBucket(from) {
 		useStoreAccount(&pod.Spec, from) // as in every member's Pod, its Kubernetes token is not mounted
 	}
-	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationStoreAccess, in.StoreAccess)
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationStoreAccess, in.StoreSecretVersions)
 }
 
 // makeSecretsOptional lets the Pod start again after a restart of its node, even if the Secrets were deleted because

@@ -20,14 +20,14 @@ func withPolicy(whenDeleted v1alpha2.VolumeRetention) *v1alpha2.EtcdCluster {
 
 func TestOnlyTheExplicitPolicyDeletesVolumes(t *testing.T) {
 	pvc := &corev1.PersistentVolumeClaim{}
-	if !storage.Retains(plainCluster(), pvc) || !storage.Retains(withPolicy(""), pvc) {
+	if !storage.ShouldRetain(plainCluster(), pvc) || !storage.ShouldRetain(withPolicy(""), pvc) {
 		t.Error("a volume is deleted by default")
 	}
-	if storage.Retains(withPolicy(v1alpha2.VolumeDelete), pvc) {
+	if storage.ShouldRetain(withPolicy(v1alpha2.VolumeDelete), pvc) {
 		t.Error("a volume stays despite the policy Delete")
 	}
 	storage.SetAside(pvc, v1alpha2.SetAsideRestored, time.Now())
-	if !storage.Retains(withPolicy(v1alpha2.VolumeDelete), pvc) {
+	if !storage.ShouldRetain(withPolicy(v1alpha2.VolumeDelete), pvc) {
 		t.Error("a volume of the previous cluster is deleted with its successor")
 	}
 }

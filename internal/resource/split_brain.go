@@ -20,7 +20,7 @@ func IsSplitBrainDetector(pod *corev1.Pod) bool {
 
 // SplitBrainDetector returns the Pod that watches the former primary's archive for new writes. The snapshot NetworkPolicy selects it.
 func SplitBrainDetector(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, in AgentIntent) *corev1.Pod {
-	c = intent.ForBackups(c)
+	c = intent.WithBackupSettings(c)
 	in.Kind = task.SplitBrainDetector
 	agent := agentContainer(in, at, encodeTask(task.Task{Location: at, Archive: &task.ArchiveSettings{ClusterUID: string(c.UID)}}))
 	agent.Resources = smallRequests(agentResources(c.Spec.Resources, in.Kind))

@@ -70,13 +70,13 @@ func (p SuccessorPlan) Describes(m *v1alpha2.EtcdMember) bool {
 	wanted := m.Spec
 	wanted.PeerURL = intent.PeerURLWith(m, identity.IsSecure(p.Member.PeerURL))
 	wanted.InitialCluster = identity.InitialCluster(identity.Peer{Name: m.Name, URL: wanted.PeerURL})
-	identity := func(s v1alpha2.EtcdMemberSpec) []any {
+	fixedFields := func(s v1alpha2.EtcdMemberSpec) []any {
 		return []any{
 			s.ClusterName, s.HeadlessService, s.PeerURL, s.InitialCluster, s.ClusterToken, s.ClaimName, s.Subdirectory, s.DataDirectory,
 			s.Bootstrap, s.Spare, s.Dormant, s.Start, s.Removal == nil,
 		}
 	}
-	return slices.Equal(identity(p.Member), identity(wanted))
+	return slices.Equal(fixedFields(p.Member), fixedFields(wanted))
 }
 
 // SuccessorMember returns the EtcdMember that the successor would get now. shared is the volume that it reuses, or nil.
@@ -94,7 +94,7 @@ func SuccessorMember(c *v1alpha2.EtcdCluster, shared *corev1.PersistentVolumeCla
 
 func successorTarget(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 	if intent.SuccessorUsesLastGood(c) {
-		return intent.Target(c, false)
+		return intent.RolloutTarget(c, false)
 	}
 	return intent.WithoutFailedSettings(c)
 }

@@ -130,16 +130,16 @@ func TestEveryDifferenceHasAClass(t *testing.T) {
 // argument), otherwise those of status.template, the last settings that worked. additionalMetadata always comes from the spec.
 func TestTargetIsSpecOrRecordedTemplate(t *testing.T) {
 	old, c := plainCluster(), fullCluster()
-	if intent.Target(c, false) != c {
+	if intent.RolloutTarget(c, false) != c {
 		t.Error("without a recorded template, the target is not the spec")
 	}
 	m := member(old)
 	record := intent.TemplateOf(m)
 	c.Status.Template = &record
-	if intent.Target(c, true) != c {
+	if intent.RolloutTarget(c, true) != c {
 		t.Error("the spec may be rolled out, but is not the target")
 	}
-	target := intent.Target(c, false)
+	target := intent.RolloutTarget(c, false)
 	if diff := cmp.Diff(record, intent.Template(target)); diff != "" {
 		t.Errorf("the target differs from the recorded template (-want +got):\n%s", diff)
 	}

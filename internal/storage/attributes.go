@@ -26,8 +26,8 @@ func LacksAttributes(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) 
 	return AttributesClassOf(pvc) != desired || ptr.Deref(pvc.Status.CurrentVolumeAttributesClassName, "") != desired
 }
 
-// Modification returns the progress of a change to a VolumeAttributesClass, as the reason and message for the member's condition.
-func Modification(pvc *corev1.PersistentVolumeClaim, class string) (reason, message string) {
+// ModificationProgress returns the progress of a change to a VolumeAttributesClass, as the reason and message for the member's condition.
+func ModificationProgress(pvc *corev1.PersistentVolumeClaim, class string) (reason, message string) {
 	status := pvc.Status.ModifyVolumeStatus
 	if status == nil || status.TargetVolumeAttributesClassName != class {
 		return v1alpha2.ReasonExpansionRequested, "the storage driver has not started the modification: check that it supports ModifyVolume"

@@ -62,7 +62,7 @@ func SetDataRecord(o metav1.Object, r DataRecord) {
 // follows the retention policy from then on.
 func RecordPrepared(c *v1alpha2.EtcdCluster, pvc *corev1.PersistentVolumeClaim, r DataRecord) {
 	SetDataRecord(pvc, r)
-	if r.Restored.Opened && identity.IsSuccessor(pvc) && IsRetained(pvc) != RetainsData(c) {
+	if r.Restored.Opened && identity.IsSuccessor(pvc) && OutlivesCluster(pvc) != RetainsData(c) {
 		identity.RecordUID(pvc, pvc.UID)
 		SetRetained(c, pvc, RetainsData(c))
 	}

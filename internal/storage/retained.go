@@ -16,8 +16,8 @@ import (
 
 // Data outlives its EtcdCluster. PVCs and CAs that have to stay have no owner, so no finalizer has to hold the cluster.
 
-// IsRetained reports whether a PVC or a CA stays when its cluster is deleted.
-func IsRetained(o metav1.Object) bool {
+// OutlivesCluster reports whether a PVC or a CA stays when its cluster is deleted.
+func OutlivesCluster(o metav1.Object) bool {
 	return metav1.GetControllerOf(o) == nil &&
 		!slices.ContainsFunc(o.GetOwnerReferences(), func(o metav1.OwnerReference) bool { return o.Kind == "EtcdCluster" })
 }
@@ -34,9 +34,9 @@ func GiveUpData(spec *v1alpha2.EtcdClusterSpec) {
 	spec.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeDelete}
 }
 
-// Retains reports whether the cluster wants a PVC to stay when the cluster is deleted. Of the PVCs that no member uses any more
+// ShouldRetain reports whether the cluster wants a PVC to stay when the cluster is deleted. Of the PVCs that no member uses any more
 // (set aside), only those from scaling down and from recoveries are worth keeping: the latter may have the only copy of the data.
-func Retains(c *v1alpha2.EtcdCluster, pvc metav1.Object) bool {
+func ShouldRetain(c *v1alpha2.EtcdCluster, pvc metav1.Object) bool {
 	switch pvc.GetLabels()[v1alpha2.LabelSetAside] {
 	case v1alpha2.SetAsideRestored: // it was the policy of the previous cluster that retained it
 		return true
@@ -47,7 +47,9 @@ func Retains(c *v1alpha2.EtcdCluster, pvc metav1.Object) bool {
 }
 
 // ApplyRetention sets or removes the cluster as the owner of a PVC, as its retention policy says.
-func ApplyRetention(c *v1alpha2.EtcdCluster, pvc metav1.Object) { SetRetained(c, pvc, Retains(c, pvc)) }
+func ApplyRetention(c *v1alpha2.EtcdCluster, pvc metav1.Object) {
+	SetRetained(c, pvc, ShouldRetain(c, pvc))
+}
 
 // SetRetained sets or removes the cluster as the owner of a PVC or a CA. A retained PVC does not belong to its EtcdMember either, which is
 // deleted with the cluster. Other owners stay.
@@ -70,7 +72,7 @@ func SetRetained(c *v1alpha2.EtcdCluster, o metav1.Object, retain bool) {
 func IsRetainedVolume(pvc *corev1.PersistentVolumeClaim) bool {
 	hasCluster := pvc.Labels[v1alpha2.LabelClusterUID] != ""
 	isPrepared := identity.IsSuccessor(pvc) && pvc.Annotations[v1alpha2.AnnotationUID] != ""
-	return hasCluster && IsRetained(pvc) && !identity.IsCopy(pvc) && (isPrepared || IsPVCOf(pvc.Labels[v1alpha2.LabelMember], pvc))
+	return hasCluster && OutlivesCluster(pvc) && !identity.IsCopy(pvc) && (isPrepared || IsPVCOf(pvc.Labels[v1alpha2.LabelMember], pvc))
 }
 
 // ClusterNameOf returns the cluster of a member's or a successor's PVC. The latter has no label for it.

@@ -39,9 +39,9 @@ func Expand(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	pvc.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: intent.RequestedSize(m)}
 }
 
-// Expansion returns the progress of an expansion: the reason for the member's condition, and the message of the storage
+// ExpansionProgress returns the progress of an expansion: the reason for the member's condition, and the message of the storage
 // or the node.
-func Expansion(pvc *corev1.PersistentVolumeClaim) (reason, message string) {
+func ExpansionProgress(pvc *corev1.PersistentVolumeClaim) (reason, message string) {
 	for _, step := range []struct{ kind, reason string }{
 		{string(corev1.PersistentVolumeClaimControllerResizeError), v1alpha2.ReasonExpansionFailed},
 		{string(corev1.PersistentVolumeClaimNodeResizeError), v1alpha2.ReasonExpansionFailed},
@@ -64,8 +64,8 @@ func Expansion(pvc *corev1.PersistentVolumeClaim) (reason, message string) {
 		"the storage driver has not started the expansion: check that a CSI driver with volume expansion is running"
 }
 
-// Infeasible reports whether the storage has permanently rejected the size that a PVC requests.
-func Infeasible(pvc *corev1.PersistentVolumeClaim) bool {
+// IsSizeInfeasible reports whether the storage has permanently rejected the size that a PVC requests.
+func IsSizeInfeasible(pvc *corev1.PersistentVolumeClaim) bool {
 	return slices.Contains([]corev1.ClaimResourceStatus{
 		corev1.PersistentVolumeClaimControllerResizeInfeasible, corev1.PersistentVolumeClaimNodeResizeInfeasible,
 	}, pvc.Status.AllocatedResourceStatuses[corev1.ResourceStorage])

@@ -154,10 +154,10 @@ func (w *busyCluster) corruptValue(victim string) {
 // compact compacts etcd's history up to the current revision.
 func (w *busyCluster) compact() {
 	w.t.Helper()
-	client := w.dialAll()
-	got, err := client.Get(w.callContext(), "rot")
+	etcdClient := w.dialAll()
+	got, err := etcdClient.Get(w.callContext(), "rot")
 	w.Expect(err).NotTo(gomega.HaveOccurred())
-	_, err = client.Compact(w.callContext(), got.Header.Revision)
+	_, err = etcdClient.Compact(w.callContext(), got.Header.Revision)
 	w.Expect(err).NotTo(gomega.HaveOccurred())
 }
 

@@ -30,10 +30,10 @@ func (c *cluster) callContext() context.Context {
 // dial creates a client that is closed when the test ends.
 func (c *cluster) dial(endpoints ...string) *clientv3.Client {
 	c.t.Helper()
-	client, err := c.dialer()(endpoints...)
+	etcdClient, err := c.dialer()(endpoints...)
 	c.Expect(err).NotTo(gomega.HaveOccurred())
-	c.t.Cleanup(func() { client.Close() })
-	return client
+	c.t.Cleanup(func() { etcdClient.Close() })
+	return etcdClient
 }
 
 func (c *cluster) dialAll() *clientv3.Client {
@@ -49,9 +49,9 @@ func (c *cluster) memberIDs() map[string]string {
 	c.t.Helper()
 	ids := map[string]string{}
 	c.await("etcd returns its member list", func() {
-		client := c.dialAll()
-		defer client.Close()
-		list, err := client.MemberList(c.callContext())
+		etcdClient := c.dialAll()
+		defer etcdClient.Close()
+		list, err := etcdClient.MemberList(c.callContext())
 		c.Expect(err).NotTo(gomega.HaveOccurred())
 		clear(ids)
 		for _, m := range list.Members {
@@ -73,11 +73,11 @@ func (c *cluster) recentLeader() string {
 	c.t.Helper()
 	var name string
 	c.await("the cluster has a leader", func() {
-		client := c.dialAll()
-		defer client.Close()
-		st, err := client.Status(c.callContext(), client.Endpoints()[0])
+		etcdClient := c.dialAll()
+		defer etcdClient.Close()
+		st, err := etcdClient.Status(c.callContext(), etcdClient.Endpoints()[0])
 		c.Expect(err).NotTo(gomega.HaveOccurred())
-		list, err := client.MemberList(c.callContext())
+		list, err := etcdClient.MemberList(c.callContext())
 		c.Expect(err).NotTo(gomega.HaveOccurred())
 		name = ""
 		for _, m := range list.Members {
@@ -115,9 +115,9 @@ func (c *cluster) clientService() *corev1.Service {
 // put writes a key through the client Service, as applications do.
 func (c *cluster) put(key, value string) {
 	c.t.Helper()
-	client := c.dial(net.JoinHostPort(c.clientService().Spec.ClusterIP, "2379"))
+	etcdClient := c.dial(net.JoinHostPort(c.clientService().Spec.ClusterIP, "2379"))
 	c.await("the client Service accepts a write", func() {
-		_, err := client.Put(c.callContext(), key, value)
+		_, err := etcdClient.Put(c.callContext(), key, value)
 		c.Expect(err).NotTo(gomega.HaveOccurred())
 	})
 }
@@ -125,9 +125,9 @@ func (c *cluster) put(key, value string) {
 // value reads a key through the client Service. It returns an empty string if the key does not exist.
 func (c *cluster) value(key string) (value string) {
 	c.t.Helper()
-	client := c.dial(net.JoinHostPort(c.clientService().Spec.ClusterIP, "2379"))
+	etcdClient := c.dial(net.JoinHostPort(c.clientService().Spec.ClusterIP, "2379"))
 	c.await("the client Service answers a read", func() {
-		got, err := client.Get(c.callContext(), key)
+		got, err := etcdClient.Get(c.callContext(), key)
 		c.Expect(err).NotTo(gomega.HaveOccurred())
 		value = ""
 		for _, kv := range got.Kvs {

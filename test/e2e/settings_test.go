@@ -148,10 +148,10 @@ func TestCertificateSettingsAreApplied(t *testing.T) {
 	w := newBusyCluster(t, 3, noTLS) // a CA that exists keeps its lifetime
 	before := w.identity()
 	lives := map[string]any{"certificateDuration": "1h", "caDuration": "10h"}
-	client := maps.Clone(lives)
-	client["clientAuthentication"] = v1alpha2.ClientAuthenticationNone
+	clientTLS := maps.Clone(lives)
+	clientTLS["clientAuthentication"] = v1alpha2.ClientAuthenticationNone
 	w.Expect(w.patchSpec(map[string]any{"tls": map[string]any{
-		"client": map[string]any{"auto": client, "acceptPlaintext": true}, "peer": map[string]any{"auto": lives},
+		"client": map[string]any{"auto": clientTLS, "acceptPlaintext": true}, "peer": map[string]any{"auto": lives},
 		"plaintextPeers": nil,
 	}})).To(gomega.Succeed())
 	w.awaitTLSStages(v1alpha2.TLSSecured, v1alpha2.TLSSecured)

@@ -93,12 +93,12 @@ func (w *world) renamer(o *original, n int) *strings.Replacer {
 		}
 		return s + fmt.Sprint(texts[0] < texts[2], texts[0] < texts[4], texts[2] < texts[4])
 	}
-	identity := w.identity(n, uuid.NewUUID())
-	for want := shape(o.identity); shape(identity) != want; {
-		identity = w.identity(n, uuid.NewUUID())
+	names := w.identity(n, uuid.NewUUID())
+	for want := shape(o.identity); shape(names) != want; {
+		names = w.identity(n, uuid.NewUUID())
 	}
 	var pairs []string // the first match wins
-	for i, text := range identity {
+	for i, text := range names {
 		pairs = append(pairs, o.identity[i], text)
 	}
 	for uid := range o.uids {

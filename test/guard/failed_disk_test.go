@@ -58,14 +58,14 @@ func forEachDiskFault(t *testing.T, test func(t *testing.T, etcd string, fault d
 
 // harmDiskOfVoter reproduces etcd issue 21178 with three members. While a is down, b and the leader acknowledge writes. Then both are
 // killed, and the disk of b fails. Now a and b start. Together they are a majority, but neither has all writes.
-func harmDiskOfVoter(t *testing.T, etcd, launcher string, fault diskFault) (*cluster, *traffic.Journal) {
+func harmDiskOfVoter(t *testing.T, etcd, program string, fault diskFault) (*cluster, *traffic.Journal) {
 	t.Helper()
 	j, err := traffic.NewJournal(filepath.Join(t.TempDir(), "journal"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { j.Close() })
-	c := newCluster(t, etcd, launcher, "a", "b", "c")
+	c := newCluster(t, etcd, program, "a", "b", "c")
 	c.write(j, "before", 20, c.members...)
 	c.moveLeaderLast()
 	a, b := c.members[0], c.members[1]

@@ -67,7 +67,7 @@ func (w *world) claimNames() (names []string) {
 
 func (w *world) hasRetainedVolume(m v1alpha2.EtcdMember) bool {
 	claim := w.claimNamed(identity.PVCNameOf(&m))
-	return claim != nil && storage.IsRetained(claim)
+	return claim != nil && storage.OutlivesCluster(claim)
 }
 
 func TestFirstOfferHasAllWritesWheneverAClusterIsDeleted(t *testing.T) {

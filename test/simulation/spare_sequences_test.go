@@ -44,7 +44,7 @@ func TestSpareFollowsTheRetentionPolicy(t *testing.T) {
 	w.deleteVolumesWithCluster()
 	for _, retained := range []bool{true, false} {
 		w.change(func(s *v1alpha2.EtcdClusterSpec) { s.DeletionProtection = retained })
-		if w.waitFor("the cluster is ready", w.ready); storage.IsRetained(w.claimOf(w.cluster().Status.Spare.Name)) != retained {
+		if w.waitFor("the cluster is ready", w.ready); storage.OutlivesCluster(w.claimOf(w.cluster().Status.Spare.Name)) != retained {
 			t.Errorf("its volume should be retained: %t", retained)
 		}
 	}

@@ -111,8 +111,8 @@ func secretRef(secret string) *corev1.LocalObjectReference {
 	return &corev1.LocalObjectReference{Name: secret}
 }
 
-// randomTLS returns random settings for TLS. If client is true, they contain client TLS.
-func (p *user) randomTLS(client bool) *v1alpha2.EtcdClusterTLS {
+// randomTLS returns random settings for TLS. If forClients is true, they contain client TLS.
+func (p *user) randomTLS(forClients bool) *v1alpha2.EtcdClusterTLS {
 	lives := v1alpha2.AutoCertificates{
 		CertificateDuration: &metav1.Duration{Duration: 90 * day}, CADuration: &metav1.Duration{Duration: 400 * day},
 	}
@@ -126,7 +126,7 @@ func (p *user) randomTLS(client bool) *v1alpha2.EtcdClusterTLS {
 		tls.Client = &v1alpha2.ClientTLS{ServerSecretRef: secretRef("theirs"), OperatorClientSecretRef: secretRef("theirs-operator")}
 	case n == 2:
 		tls.Client = &v1alpha2.ClientTLS{ServerSecretRef: secretRef("theirs")}
-	case n == 3 || client:
+	case n == 3 || forClients:
 		tls.Client = &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{AutoCertificates: lives}}
 	}
 	if tls.Client != nil {

@@ -31,7 +31,7 @@ type etcdAccess struct {
 	hasSpaces bool     // around the password
 }
 
-func (a *etcdAccess) add(f *pflag.FlagSet) {
+func (a *etcdAccess) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&a.ca, "cacert", "", "File with the CA of the old etcd")
 	f.StringVar(&a.certificate, "cert", "", "File with a client certificate")
 	f.StringVar(&a.key, "key", "", "File with the key of the client certificate")

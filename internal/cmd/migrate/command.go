@@ -126,9 +126,9 @@ func (c *command) connect() error {
 
 var versionFormat = regexp.MustCompile(`^[0-9]+\.[0-9]+\.[0-9]+$`)
 
-func checkVersion(version string) error {
-	if version != "" && !versionFormat.MatchString(version) {
-		return fmt.Errorf("--version %q is not a version such as 3.6.18", version)
+func checkVersion(requested string) error {
+	if requested != "" && !versionFormat.MatchString(requested) {
+		return fmt.Errorf("--version %q is not a version such as 3.6.18", requested)
 	}
 	return nil
 }

@@ -103,13 +103,13 @@ func (d *draft) quota() int64 {
 }
 
 // setQuota sets the quota, and enlarges volumes that are too small for it.
-func (d *draft) setQuota(bytes int64) {
+func (d *draft) setQuota(size int64) {
 	spec := &d.cluster.Spec
 	spec.Options = cmp.Or(spec.Options, &v1alpha2.EtcdOptions{})
-	spec.Options.QuotaBackendBytes = &bytes
-	if spec.Storage.Size.IsZero() || len(spaceWarnings(bytes, spec)) > 0 {
+	spec.Options.QuotaBackendBytes = &size
+	if spec.Storage.Size.IsZero() || len(spaceWarnings(size, spec)) > 0 {
 		const gibibyte = 1 << 30
-		spec.Storage.Size = *apiresource.NewQuantity((2*bytes+gibibyte-1)/gibibyte*gibibyte, apiresource.BinarySI)
+		spec.Storage.Size = *apiresource.NewQuantity((2*size+gibibyte-1)/gibibyte*gibibyte, apiresource.BinarySI)
 	}
 }
 

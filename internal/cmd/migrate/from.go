@@ -65,7 +65,7 @@ Without --apply, the command only shows what it would do. If it is interrupted, 
 	flags.BoolVar(&f.apply, "apply", false, "Create the cluster")
 	flags.BoolVarP(&f.apply, "yes", "y", false, "The same as --apply")
 	c.addSharedFlags(cmd, &f.apply)
-	f.access.add(flags)
+	f.access.addFlags(flags)
 	_ = cmd.MarkFlagRequired("to") // fails only for a flag that does not exist
 	return cmd
 }

@@ -108,7 +108,7 @@ need SOURCE only if it is in another namespace, and the first run could not anno
 	flags.BoolVar(&j.peerAutoTLS, "peer-auto-tls", false, "The members outside Kubernetes run with --peer-auto-tls")
 	flags.StringVar(&j.domain, "cluster-domain", "", "DNS domain of the Kubernetes cluster (default: that of the old members)")
 	flags.DurationVar(&j.dnsWait, "dns-wait", defaultDNSWait, "How long to keep the last old member, for clients that use Pod DNS names")
-	j.access.add(flags)
+	j.access.addFlags(flags)
 	_ = cmd.MarkFlagRequired("to") // fails only for a flag that does not exist
 	cmd.MarkFlagsMutuallyExclusive("finish", "undo")
 	return cmd

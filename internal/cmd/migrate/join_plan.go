@@ -86,7 +86,7 @@ func (j *joiner) inspect(ctx context.Context) error {
 func (j *joiner) readPods(ctx context.Context) (err error) {
 	if j.record.Source.Kind == kindMachines {
 		j.old.endpoints = strings.Split(j.record.Source.Name, ",")
-		j.note("the machines have to resolve %s and reach these Pods, without NAT", identity.HostIn(j.cluster, "*"))
+		j.note("the machines have to resolve %s and reach these Pods, without NAT", identity.HostOfNewMember(j.cluster, "*"))
 		j.note("clients need the address of the new cluster before you stop the machines")
 		return nil
 	}

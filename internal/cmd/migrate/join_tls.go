@@ -276,7 +276,7 @@ func (j *joiner) checkIssuer(ctx context.Context, plane identity.Plane, secret *
 	switch {
 	case secret != nil:
 		need := pki.Need{
-			Names: append(hosts, identity.HostIn(j.cluster, "*")), Usages: pki.ServerUsages(plane == identity.PeerPlane),
+			Names: append(hosts, identity.HostOfNewMember(j.cluster, "*")), Usages: pki.ServerUsages(plane == identity.PeerPlane),
 			Bundle: p.roots, Now: j.now(),
 		}
 		if _, err := pki.Check("Secret "+secret.Name, j.secretData(ctx, j.api, secret.Name), need); err != nil {

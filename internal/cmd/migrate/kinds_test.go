@@ -206,9 +206,9 @@ func newOfficialWorld(t *testing.T) *world {
 		for _, name := range []string{"etcd-0", "etcd-1", "etcd-2"} {
 			all["data-"+name].SetName("etcd-data-" + name)
 			pod, _ := all[name].(*corev1.Pod)
-			etcd := &pod.Spec.Containers[0]
-			etcd.Command, etcd.Args = []string{"/usr/local/bin/etcd"}, []string{"--name=$(POD_NAME)"}
-			etcd.VolumeMounts = []corev1.VolumeMount{{Name: "data", MountPath: "/var/lib/etcd", SubPathExpr: "$(POD_NAME)"}}
+			container := &pod.Spec.Containers[0]
+			container.Command, container.Args = []string{"/usr/local/bin/etcd"}, []string{"--name=$(POD_NAME)"}
+			container.VolumeMounts = []corev1.VolumeMount{{Name: "data", MountPath: "/var/lib/etcd", SubPathExpr: "$(POD_NAME)"}}
 			pod.Spec.Volumes[0].PersistentVolumeClaim.ClaimName = "etcd-data-" + name
 		}
 	})

@@ -285,8 +285,8 @@ func TestWrapperOfEtcdIsNamedAsTheReason(t *testing.T) {
 		"/bin/sh": {"/bin/sh", "-c", "exec etcd --data-dir=/var/run/etcd/default.etcd"}, "the entrypoint of its image": nil,
 	} {
 		w := newWorld(t, func(all map[string]client.Object) {
-			etcd := &all["etcd-1"].(*corev1.Pod).Spec.Containers[0]
-			etcd.Command, etcd.Args = command, nil
+			container := &all["etcd-1"].(*corev1.Pod).Spec.Containers[0]
+			container.Command, container.Args = command, nil
 		})
 		s, statuses, err := (apiClient{w.Client, w.etcd}).readCluster(t.Context(), shop)
 		kubetest.Must(t, err)

@@ -60,7 +60,7 @@ type dataLocation struct {
 // dataOf returns where the member of a Pod keeps its data. found is true only if the data is on a PersistentVolumeClaim, either at its
 // root or in a directory directly below the root.
 func (s *Source) dataOf(pod *corev1.Pod) (at dataLocation, found bool) {
-	etcd := cmp.Or(memberpod.DataDirOfPod(pod), s.variable("ETCD_DATA_DIR"))
+	etcd := cmp.Or(memberpod.MountedDataDir(pod), s.variable("ETCD_DATA_DIR"))
 	for _, mount := range pod.Spec.Containers[0].VolumeMounts {
 		i := slices.IndexFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && v.PersistentVolumeClaim != nil })
 		below, err := filepath.Rel(mount.MountPath, etcd)

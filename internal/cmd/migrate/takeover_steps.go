@@ -305,7 +305,7 @@ func (m *migration) movePods(ctx context.Context) error {
 		}
 		err := patchObject(ctx, m, m.source.PVCs[i].DeepCopy(), func(o *corev1.PersistentVolumeClaim) {
 			o.SetLabels(merged(o.GetLabels(), memberLabels(m.source.name(), member.Name)))
-			resource.MarkInheritedPVC(member, &m.source.Pods[i], o)
+			resource.RecordInheritedMemberOnPVC(member, &m.source.Pods[i], o)
 			storage.ApplyRetention(c, o)
 		})
 		if client.IgnoreNotFound(err) != nil { // the operator replaces a member whose volume is lost

@@ -60,10 +60,10 @@ func asks(token string) operatorStep {
 	}
 }
 
-func reports(status metav1.ConditionStatus, reason, message string) operatorStep {
+func reports(value metav1.ConditionStatus, reason, message string) operatorStep {
 	return func(c *v1alpha2.EtcdCluster) {
 		meta.SetStatusCondition(&c.Status.Conditions, metav1.Condition{
-			Type: v1alpha2.ConditionRecovering, Status: status, Reason: reason, Message: message,
+			Type: v1alpha2.ConditionRecovering, Status: value, Reason: reason, Message: message,
 		})
 	}
 }

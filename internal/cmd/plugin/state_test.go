@@ -133,11 +133,11 @@ func publishStatus(s *observe.State, ago time.Duration) {
 	st.ObservedGeneration = s.Cluster.Generation
 	s.Cluster.ManagedFields = []metav1.ManagedFieldsEntry{{Subresource: "status", Time: new(metav1.NewTime(now.Add(-ago)))}}
 	set := func(kind string, holds bool, reason, message string) {
-		status := metav1.ConditionFalse
+		value := metav1.ConditionFalse
 		if holds {
-			status = metav1.ConditionTrue
+			value = metav1.ConditionTrue
 		}
-		meta.SetStatusCondition(&st.Conditions, metav1.Condition{Type: kind, Status: status, Reason: reason, Message: message})
+		meta.SetStatusCondition(&st.Conditions, metav1.Condition{Type: kind, Status: value, Reason: reason, Message: message})
 	}
 	set(v1alpha2.ConditionReady, d.Status == progress.Ready, d.Reason, d.Message)
 	set(v1alpha2.ConditionStalled, d.Status == progress.Stalled, d.Reason, d.Message)

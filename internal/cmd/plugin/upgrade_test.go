@@ -249,8 +249,8 @@ func pausedNow(c *v1alpha2.EtcdCluster)    { c.Spec.Replicas = new(int32(0)) }
 
 // setConditions sets the conditions that the operator has published.
 func setConditions(c *v1alpha2.EtcdCluster, ready, stalled metav1.ConditionStatus, reason, message string) {
-	for kind, status := range map[string]metav1.ConditionStatus{v1alpha2.ConditionReady: ready, v1alpha2.ConditionStalled: stalled} {
-		meta.SetStatusCondition(&c.Status.Conditions, metav1.Condition{Type: kind, Status: status, Reason: reason, Message: message})
+	for kind, value := range map[string]metav1.ConditionStatus{v1alpha2.ConditionReady: ready, v1alpha2.ConditionStalled: stalled} {
+		meta.SetStatusCondition(&c.Status.Conditions, metav1.Condition{Type: kind, Status: value, Reason: reason, Message: message})
 	}
 }
 

@@ -121,7 +121,7 @@ func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 // reconcileLive reads from the API server, takes the next steps, and reports them. It returns the time until the next reconcile.
 func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
 	// The cache is good enough for these kinds: no step depends on Services or the PDB, and CA bundles are named after their content.
-	from := kube.Mix(r.Observer.APIReader, r.Observer.Cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
+	from := kube.ReaderByType(r.Observer.APIReader, r.Observer.Cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
 	observed, seen, err := r.Observer.ObserveFrom(ctx, from, key)
 	if err != nil {
 		return 0, fmt.Errorf("read the state of the cluster: %w", err)
@@ -158,12 +158,12 @@ func (r *Reconciler) advance(ctx context.Context, s *authState, observed *observ
 	case prepares:
 		return r.prepareFirstStart(ctx, s, observed)
 	}
-	client, err := r.openEtcd(ctx, s, r.Observer.VoterTargets(observed))
+	member, err := r.openEtcd(ctx, s, r.Observer.VoterTargets(observed))
 	if err != nil {
 		return r.finishReconcile(ctx, s, waitForMembers(err), false)
 	}
-	defer client.Close()
-	return r.applyStep(ctx, s, client)
+	defer member.Close()
+	return r.applyStep(ctx, s, member)
 }
 
 // ensureSecret creates or completes the operator's own Secret, or reports that Kubernetes rejects it.
@@ -180,9 +180,9 @@ func (r *Reconciler) openEtcd(ctx context.Context, s *authState, voters []etcd.T
 	err := errNoVoterResponds
 	for _, target := range voters {
 		s.connection = etcdauth.Connection{Dialer: r.Dialer, Target: target, Passwords: s.passwords}
-		var client etcd.Client
-		if s.auth.Observed, client, err = s.connection.Observe(ctx, s.auth); err == nil {
-			return client, nil
+		var member etcd.Client
+		if s.auth.Observed, member, err = s.connection.Observe(ctx, s.auth); err == nil {
+			return member, nil
 		}
 	}
 	return nil, err
@@ -215,10 +215,10 @@ func waitForName(name string) auth.Decision {
 }
 
 // applyStep takes the next steps, or reports that there is none.
-func (r *Reconciler) applyStep(ctx context.Context, s *authState, client etcd.Client) (time.Duration, error) {
+func (r *Reconciler) applyStep(ctx context.Context, s *authState, member etcd.Client) (time.Duration, error) {
 	d := auth.Next(s.auth)
 	if _, isNothing := d.Step.(auth.Nothing); !isNothing {
-		return r.takeSteps(ctx, s, client, d)
+		return r.takeSteps(ctx, s, member, d)
 	}
 	if d.Status == progress.Ready && s.canDeleteRecord() {
 		return 0, r.deleteRecord(ctx, s)

@@ -154,8 +154,8 @@ func (p *plane) buildApplicationClient(a *application) trust.Client {
 }
 
 // commonName returns the common name for the certificate of a client: the operator or an application.
-func (p *plane) commonName(client string) string {
-	if a := p.findApplication(client); a != nil {
+func (p *plane) commonName(name string) string {
+	if a := p.findApplication(name); a != nil {
 		return a.name
 	}
 	return rootUser

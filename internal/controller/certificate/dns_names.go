@@ -43,7 +43,7 @@ func (p *plane) hostOf(member string) string {
 			return identity.HostOf(m.object)
 		}
 	}
-	return identity.HostIn(p.cluster, member)
+	return identity.HostOfNewMember(p.cluster, member)
 }
 
 // sharedNames returns the SANs for a certificate from cert-manager, which all members share.
@@ -79,7 +79,7 @@ func (p *plane) clientServiceNames() (dns []string) {
 		dns = append(dns, service, long)
 		dns = append(dns, p.withClusterDomain(long+".svc")...)
 	}
-	return append(dns, p.withClusterDomain(identity.HostIn(p.cluster, "*"))...)
+	return append(dns, p.withClusterDomain(identity.HostOfNewMember(p.cluster, "*"))...)
 }
 
 // clientServices returns the names of the Services that clients may use. Usually the Service with the name of the cluster is the headless
@@ -104,7 +104,7 @@ func (p *plane) withClusterDomain(host string) []string {
 // with the domain of the Kubernetes cluster. So the certificate needs a wildcard with a domain, or the name of the headless Service, which
 // resolves to the addresses of all members.
 func (p *plane) requiredNames(sans []string) []string {
-	wildcard := identity.HostIn(p.cluster, "*")
+	wildcard := identity.HostOfNewMember(p.cluster, "*")
 	withDomain := func(name string) bool { return strings.HasPrefix(name, wildcard+".") }
 	if p.kind == identity.PeerPlane && slices.ContainsFunc(sans, withDomain) {
 		return []string{wildcard}

@@ -62,7 +62,7 @@ func (r *Reconciler) readPresentedCertificate(ctx context.Context, m *member, p 
 	defer cancel()
 	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: p.knownCAs.Pool()}
 	port := etcd.Target{Endpoint: url, Pod: etcd.Pod{Namespace: m.object.Namespace, Name: m.object.Name}, TLS: config}
-	c, _ := r.Certificates.Certificate(ctx, port) // nil after any error, unless the error is about the certificate itself
+	c, _ := r.CertificateReader.Certificate(ctx, port) // nil after any error, unless the error is about the certificate itself
 	return c
 }
 

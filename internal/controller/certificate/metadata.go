@@ -18,14 +18,14 @@ func (s *clusterState) updateMetadata() *step {
 	for _, name := range slices.Sorted(maps.Keys(s.secrets)) {
 		all = append(all, s.secrets[name])
 	}
-	for _, kind := range []identity.Plane{identity.ClientPlane, identity.PeerPlane} {
-		for _, hash := range slices.Sorted(maps.Keys(s.bundles[kind])) {
-			all = append(all, s.bundles[kind][hash])
+	for _, plane := range []identity.Plane{identity.ClientPlane, identity.PeerPlane} {
+		for _, hash := range slices.Sorted(maps.Keys(s.bundles[plane])) {
+			all = append(all, s.bundles[plane][hash])
 		}
 	}
 	for _, o := range all {
 		changed, ok := o.DeepCopyObject().(client.Object)
-		isOurs := identity.ControlledBy(o, s.cluster.UID) || storage.IsRetained(o)
+		isOurs := identity.ControlledBy(o, s.cluster.UID) || storage.OutlivesCluster(o)
 		if ok && isOurs && identity.AddMetadata(s.cluster, changed) {
 			return &step{
 				description: "update the labels and annotations of " + kindOf(o) + " " + o.GetName(),

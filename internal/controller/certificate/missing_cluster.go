@@ -20,7 +20,7 @@ const clusterGrace = 15 * time.Second
 // reportMissingCluster tells the Secrets that wait for their first certificate that their cluster does not exist.
 func (r *Reconciler) reportMissingCluster(ctx context.Context, key types.NamespacedName) (result reconcile.Result, err error) {
 	s := &clusterState{cluster: &v1alpha2.EtcdCluster{Namespace: key.Namespace, Name: key.Name}}
-	if err := s.readApplications(ctx, r.Names, r.Names, r.APIReader); err != nil {
+	if err := s.readApplications(ctx, r.SecretNames, r.SecretNames, r.APIReader); err != nil {
 		return result, err
 	}
 	why := "EtcdCluster " + key.Name + " does not exist"

@@ -37,9 +37,10 @@ func (p *plane) isRenewalOverdue(stored certificateSecret) bool {
 	return c.NotAfter.Sub(p.now) < c.NotAfter.Sub(c.NotBefore)/6
 }
 
-// refuseUnlisted tells the Secrets of other namespaces why they get no certificate, and empties those that had one. It only logs errors.
-func (r *Reconciler) refuseUnlisted(ctx context.Context, key client.ObjectKey) {
-	requests, err := listRequestsFromElsewhere(ctx, r.Names, key)
+// refuseUnlistedNamespaces tells the Secrets of other namespaces why they get no certificate, and empties those that had one. It only logs
+// errors.
+func (r *Reconciler) refuseUnlistedNamespaces(ctx context.Context, key client.ObjectKey) {
+	requests, err := listRequestsFromElsewhere(ctx, r.SecretNames, key)
 	if err != nil || len(requests) == 0 {
 		return // readState reports the error
 	}

@@ -52,14 +52,14 @@ type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server. The cache of Client lacks Secrets without the cluster's labels.
 	APIReader client.Reader
-	// Names lists the metadata of all Secrets, to find the Secrets in which applications request certificates.
-	Names client.Reader
-	// Certificates reads by handshake which certificate a member presents.
-	Certificates etcd.CertificateReader
-	Recorder     events.EventRecorder
-	Metrics      Metrics
-	Now          func() time.Time
-	Random       io.Reader
+	// SecretNames lists the metadata of all Secrets, to find the Secrets in which applications request certificates.
+	SecretNames client.Reader
+	// CertificateReader reads by handshake which certificate a member presents.
+	CertificateReader etcd.CertificateReader
+	Recorder          events.EventRecorder
+	Metrics           Metrics
+	Now               func() time.Time
+	Random            io.Reader
 	// ClientURL returns the URL at which clients connect to a member.
 	ClientURL func(*v1alpha2.EtcdMember) string
 	// ClusterDomain is the DNS domain of the Kubernetes cluster.
@@ -81,8 +81,8 @@ type Reconciler struct {
 
 // Reconcile reads the state, decides, takes at most one step, and publishes the result.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	r.refuseUnlisted(ctx, req.NamespacedName)
-	s, err := r.readState(ctx, r.Client, r.Names, req.NamespacedName)
+	r.refuseUnlistedNamespaces(ctx, req.NamespacedName)
+	s, err := r.readState(ctx, r.Client, r.SecretNames, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
 		r.warnings.forget(req.NamespacedName)
 		return r.reportMissingCluster(ctx, req.NamespacedName)
@@ -100,19 +100,21 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		planes = r.buildPlanes(s) // as in confirmStep: a source can depend on the handshakes too
 		decideAll(planes)
 	}
-	step := nextStep(s, planes)
-	if step == nil {
+	next := nextStep(s, planes)
+	if next == nil {
 		return r.finishReconcile(ctx, s, planes, nil, nil)
 	}
-	return r.confirmStep(ctx, req, s, step)
+	return r.confirmStep(ctx, req, s, next)
 }
 
 // confirmStep decides again from a live read, because the cache may be stale, and takes the step only if it is still the next one.
-func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, before *clusterState, step *step) (reconcile.Result, error) {
+func (r *Reconciler) confirmStep(
+	ctx context.Context, req reconcile.Request, before *clusterState, planned *step,
+) (reconcile.Result, error) {
 	from, names := r.APIReader, r.APIReader
-	if step.onlyRecords || (step.onlyAdds && before.awaitsFirstMember()) {
-		from = kube.Mix(r.Client, r.APIReader, &v1alpha2.EtcdCluster{})
-		names = r.Names
+	if planned.onlyRecords || (planned.onlyAdds && before.awaitsFirstMember()) {
+		from = kube.ReaderByType(r.Client, r.APIReader, &v1alpha2.EtcdCluster{})
+		names = r.SecretNames
 	}
 	s, err := r.readState(ctx, from, names, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
@@ -128,8 +130,8 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, bef
 	planes := r.buildPlanes(s)
 	decideAll(planes)
 	confirmed := nextStep(s, planes)
-	if confirmed == nil || confirmed.description != step.description {
-		log.FromContext(ctx).V(1).Info("skipping step: the cache is stale", "cached", step.description)
+	if confirmed == nil || confirmed.description != planned.description {
+		log.FromContext(ctx).V(1).Info("skipping step: the cache is stale", "cached", planned.description)
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	taken, err := r.takeStep(ctx, s, planes, confirmed)
@@ -180,7 +182,7 @@ func decideAll(planes []*plane) {
 
 // finishReconcile publishes the status, Events and metrics, and returns when the next reconcile is due. stepErr is the result of the step.
 func (r *Reconciler) finishReconcile(
-	ctx context.Context, s *clusterState, planes []*plane, step *step, stepErr error,
+	ctx context.Context, s *clusterState, planes []*plane, taken *step, stepErr error,
 ) (reconcile.Result, error) {
 	if kube.IsConflict(stepErr) {
 		return reconcile.Result{}, stepErr // the object has changed since it was read: decide again
@@ -189,18 +191,18 @@ func (r *Reconciler) finishReconcile(
 	if conflict, ok := errors.AsType[*nameConflict](stepErr); ok {
 		problems = []problem{conflict.problem()}
 		stepErr = nil
-		step = nil
+		taken = nil
 	}
 	if kube.IsBlocked(stepErr) || errors.As(stepErr, new(*rejection)) {
 		problems = []problem{{v1alpha2.ReasonCertificatePending, stepErr.Error() + s.defaultPeerTLSAdvice()}}
 	}
 	problems = append(problems, s.applicationProblems()...)
 	r.updateMetrics(s, planes)
-	err := r.updateStatus(ctx, s, planes, step != nil && step.updatesStatus && stepErr == nil, problems)
+	err := r.updateStatus(ctx, s, planes, taken != nil && taken.updatesStatus && stepErr == nil, problems)
 	if err := cmp.Or(stepErr, err); err != nil { // a conflict of the status must not hide the error of the step
 		return reconcile.Result{}, err
 	}
-	if step != nil {
+	if taken != nil {
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	hasProblem := len(problems) > 0

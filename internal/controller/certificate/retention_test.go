@@ -20,7 +20,7 @@ func TestCAsStayAsLongAsTheVolumes(t *testing.T) {
 			w := newWorld(t, autoTLS(90*day, 900*day))
 			w.settle()
 			ca := identity.CASecretName(demo.Name, identity.ClientPlane)
-			if storage.IsRetained(w.secret(ca)) {
+			if storage.OutlivesCluster(w.secret(ca)) {
 				t.Error("the CA would outlive a cluster without volumes")
 			}
 			first := w.cluster()
@@ -29,7 +29,7 @@ func TestCAsStayAsLongAsTheVolumes(t *testing.T) {
 			kubetest.MustCreate(t, w.store, pvc)
 			w.settle()
 			before := w.secret(ca)
-			if !storage.IsRetained(before) {
+			if !storage.OutlivesCluster(before) {
 				t.Fatal("the CA would be deleted with the cluster")
 			}
 
@@ -42,7 +42,7 @@ func TestCAsStayAsLongAsTheVolumes(t *testing.T) {
 			w.settle()
 			after := w.secret(ca)
 			isSame := string(after.Data[corev1.TLSPrivateKeyKey]) == string(before.Data[corev1.TLSPrivateKeyKey])
-			if isSame != keepsVolume || storage.IsRetained(after) != keepsVolume {
+			if isSame != keepsVolume || storage.OutlivesCluster(after) != keepsVolume {
 				t.Errorf("the next cluster has the same CA: %t, with the owners %v", isSame, after.OwnerReferences)
 			}
 		})

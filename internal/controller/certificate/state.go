@@ -65,7 +65,7 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 		return s, nil
 	}
 	return s, errors.Join(s.readOwnObjects(ctx, from), s.readMembers(ctx, from), s.readSpecSecrets(ctx, r.APIReader),
-		s.readCertificates(ctx, r.APIReader), s.readApplications(ctx, names, r.Names, r.APIReader), s.readBalancer(ctx, from),
+		s.readCertificates(ctx, r.APIReader), s.readApplications(ctx, names, r.SecretNames, r.APIReader), s.readBalancer(ctx, from),
 		s.readOrphans(ctx, from), s.readRetainedVolumes(ctx, from))
 }
 

@@ -80,7 +80,7 @@ func newWorld(t *testing.T, tls v1alpha2.EtcdClusterTLS) *world {
 	w.store = kubetest.NewClientBuilder(cmv1.AddToScheme).WithStatusSubresource(&v1alpha2.EtcdCluster{}, &v1alpha2.EtcdMember{}).Build()
 	w.Reconciler = &Reconciler{
 		Client:    w.writes.Client(kubetest.Intercept(w.store, w.serve)),
-		APIReader: w.apiServer(), Names: w.store, Certificates: w, Recorder: w.recorder, Metrics: w, Now: w.clock.Now,
+		APIReader: w.apiServer(), SecretNames: w.store, CertificateReader: w, Recorder: w.recorder, Metrics: w, Now: w.clock.Now,
 		Random:    rand.Reader,
 		ClientURL: observe.ClientURL, ClusterDomain: "cluster.local", Grace: DefaultGrace,
 	}

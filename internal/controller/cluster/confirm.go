@@ -17,20 +17,20 @@ func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step model.Step) 
 	live := r.Observer.APIReader
 	cached := r.Observer.Cached
 	if dependsOnlyOnSpec(c, step) {
-		return kube.Mix(cached, live, &v1alpha2.EtcdCluster{})
+		return kube.ReaderByType(cached, live, &v1alpha2.EtcdCluster{})
 	}
 	// These kinds are safe to cache: a write to a stale Service or PDB conflicts, and a CA bundle is named by the hash of its content.
-	mostlyLive := kube.Mix(live, cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
+	mostlyLive := kube.ReaderByType(live, cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
 	switch step.(type) {
 	case model.CreateInitialMember:
 		if intent.IsFirstBootstrap(c) { // the member starts only after GrantEmptyStart, which reads Pods and volumes
-			return kube.Mix(mostlyLive, cached, &corev1.PodList{}, &corev1.PersistentVolumeClaimList{})
+			return kube.ReaderByType(mostlyLive, cached, &corev1.PodList{}, &corev1.PersistentVolumeClaimList{})
 		}
 		return mostlyLive
 	case model.NameInitialMembers, model.GrantEmptyStart:
 		return mostlyLive
 	case model.Apply, model.RecordCluster, model.RecordMember, model.RecordTemplate: // they need Secrets only to authenticate
-		return kube.Mix(mostlyLive, cached, &corev1.Secret{})
+		return kube.ReaderByType(mostlyLive, cached, &corev1.Secret{})
 	default:
 		return live
 	}

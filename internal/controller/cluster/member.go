@@ -52,8 +52,8 @@ func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, 
 	return r.createMember(ctx, s, observed, in)
 }
 
-func (r *Reconciler) createMember(ctx context.Context, s *observe.State, observed model.Cluster, intent resource.MemberIntent) error {
-	m := s.Rollout(observed.RolloutChoice).NewMember(intent, observed)
+func (r *Reconciler) createMember(ctx context.Context, s *observe.State, observed model.Cluster, wanted resource.MemberIntent) error {
+	m := s.Rollout(observed.RolloutChoice).NewMember(wanted, observed)
 	err := r.Client.Create(ctx, m)
 	if apierrors.IsAlreadyExists(err) {
 		return r.restoreLabels(ctx, m)

@@ -26,27 +26,27 @@ func (r *Reconciler) changeRecovery(ctx context.Context, s *observe.State, chang
 func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase model.RecoveryPhase) error {
 	c := s.Cluster
 	askedAt := intent.RecoveryRequestTime(c, r.Now())
-	recovery := &v1alpha2.RecoveryStatus{
+	record := &v1alpha2.RecoveryStatus{
 		Request: *c.Spec.Recovery.DeepCopy(), Phase: v1alpha2.RecoveryPhase(phase), StartedAt: metav1.NewTime(r.Now()),
 		PreviousClusterID: c.Status.ClusterID, Origin: intent.LastRecoverySource(c), FollowsSpec: true,
 		// If true, the successor starts with the last known good settings instead of the spec.
 		ProvenSettings: recovery.MayRecoverWithLastGood(observe.BuildCluster(s, r.Now())),
 	}
 	if phase == model.RecoveryChecking {
-		recovery.ExpiresAt = &metav1.Time{Time: askedAt.Add(observe.RecoveryTimeout(c, recovery.Request))}
+		record.ExpiresAt = &metav1.Time{Time: askedAt.Add(observe.RecoveryTimeout(c, record.Request))}
 	}
-	if before := c.Status.Recovery; before != nil && recovery.PreviousClusterID == "" { // the last recovery never bootstrapped
-		recovery.PreviousClusterID = before.PreviousClusterID
+	if before := c.Status.Recovery; before != nil && record.PreviousClusterID == "" { // the last recovery never bootstrapped
+		record.PreviousClusterID = before.PreviousClusterID
 	}
 	if loss := c.Status.QuorumLoss; loss != nil {
-		recovery.LostSince = &loss.Since
-		recovery.Successor = intent.PreparationOf(&c.Status).Successor
-		if !intent.HasDataSource(recovery.Request) {
-			recovery.Data = loss.Data
+		record.LostSince = &loss.Since
+		record.Successor = intent.PreparationOf(&c.Status).Successor
+		if !intent.HasDataSource(record.Request) {
+			record.Data = loss.Data
 		}
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		st.Recovery = recovery
+		st.Recovery = record
 		if st.QuorumLoss != nil {
 			st.QuorumLoss.Preparation = nil
 		}
@@ -79,21 +79,21 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 // successor. Only a speculative one returns to the preparation: the recovery may have failed because its source is lost.
 func (r *Reconciler) abortOrRestartRecovery(ctx context.Context, s *observe.State, step model.RecordRecovery) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		recovery := st.Recovery
-		wasStopping := recovery.Phase == v1alpha2.RecoveryStopping
-		if wasStopping && recovery.LostSince != nil && intent.HasSpeculativeSuccessor(s.Cluster) {
+		record := st.Recovery
+		wasStopping := record.Phase == v1alpha2.RecoveryStopping
+		if wasStopping && record.LostSince != nil && intent.HasSpeculativeSuccessor(s.Cluster) {
 			// beginStop has removed it. The token is used up, so the next reconcile replaces it.
-			st.QuorumLoss = &v1alpha2.QuorumLossStatus{Since: *recovery.LostSince, Token: recovery.Request.Token}
+			st.QuorumLoss = &v1alpha2.QuorumLossStatus{Since: *record.LostSince, Token: record.Request.Token}
 		}
 		if st.QuorumLoss != nil && intent.HasSpeculativeSuccessor(s.Cluster) {
 			st.QuorumLoss.Preparation = &v1alpha2.RecoveryPreparation{
-				State: v1alpha2.PreparationRunning, Successor: recovery.Successor, ProvenSettings: recovery.ProvenSettings,
+				State: v1alpha2.PreparationRunning, Successor: record.Successor, ProvenSettings: record.ProvenSettings,
 			}
 		}
-		recovery.Phase = v1alpha2.RecoveryPhase(step.Phase)
-		recovery.Message = step.Why
-		recovery.Successor = nil
-		recovery.ExpiresAt = nil
+		record.Phase = v1alpha2.RecoveryPhase(step.Phase)
+		record.Message = step.Why
+		record.Successor = nil
+		record.ExpiresAt = nil
 	})
 }
 
@@ -105,23 +105,23 @@ func (r *Reconciler) commitToSource(ctx context.Context, s *observe.State, name 
 	restore := given.Member.Restore
 	restore.Source = source.Restore.Source // the Pod may have been created before the newest volume was known
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		recovery := st.Recovery
+		record := st.Recovery
 		if intent.AwaitsInitialRestore(s.Cluster) {
 			r.recordInitialData(s, st)
-			recovery.Request.Volumes = intent.ChosenVolumes(s.Cluster)
+			record.Request.Volumes = intent.ChosenVolumes(s.Cluster)
 			if names := s.VolumesOfCopiedCluster(name); len(names) > 0 {
 				st.RestoredVolumes = &v1alpha2.RestoredVolumesStatus{Names: names}
 			}
 		}
-		recovery.Phase = v1alpha2.RecoveryReplacing
-		recovery.Restore = restore
-		recovery.ExpiresAt = nil
-		recovery.Data = observe.DescribeData(source.DataSource, safety.LossBoundOf(observed.Recovery, source.DataSource).Complete)
+		record.Phase = v1alpha2.RecoveryReplacing
+		record.Restore = restore
+		record.ExpiresAt = nil
+		record.Data = observe.DescribeData(source.DataSource, safety.LossBoundOf(observed.Recovery, source.DataSource).Complete)
 		if point := observe.FetchedPoint(s.Recovery().SuccessorPod()); point != nil && restore.Until != nil {
-			pinArchivePoint(recovery, point)
+			pinArchivePoint(record, point)
 		}
 		// Copy the confirmations, because spec.recovery may be removed from now on.
-		recovery.Request.NodesOff, recovery.Request.Force = intent.RecoveryConfirmation(s.Cluster)
+		record.Request.NodesOff, record.Request.Force = intent.RecoveryConfirmation(s.Cluster)
 	})
 }
 
@@ -158,11 +158,11 @@ func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 		st.InitialMembers = []string{pod.Name}
 		st.HighestRevision = max(st.HighestRevision, given.Member.Restore.MinRevision)
 		st.RestoredFrom, st.Ancestors = observe.FetchedLineage(pod)
-		recovery := st.Recovery
-		recovery.Phase = v1alpha2.RecoveryForming
+		record := st.Recovery
+		record.Phase = v1alpha2.RecoveryForming
 		// Beside names the old PVC that the successor shares.
-		recovery.ReusesVolumes = recovery.Successor.Beside != ""
-		recovery.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds
+		record.ReusesVolumes = record.Successor.Beside != ""
+		record.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds
 		// These describe the previous members.
 		if !intent.IsInitialRestore(s.Cluster) {
 			st.Auth = heldAuth(st.Auth)

@@ -23,10 +23,10 @@ import (
 // resizePod requests an in-place resize of the Pod of m, and records the result. The request is idempotent, so a crash in between is safe.
 func (r *Reconciler) resizePod(ctx context.Context, m *observe.Member) error {
 	patch := client.StrategicMergeFrom(m.Pod, client.MergeFromWithOptimisticLock{})
-	pod := memberpod.Resized(m.Object, m.Pod, true)
+	pod := memberpod.WithSizeOf(m.Object, m.Pod, true)
 	err := r.Client.SubResource("resize").Patch(ctx, pod, patch)
 	if kube.IsRefusal(err) { // Kubernetes resizes init containers only since 1.36
-		pod = memberpod.Resized(m.Object, m.Pod, false)
+		pod = memberpod.WithSizeOf(m.Object, m.Pod, false)
 		err = r.Client.SubResource("resize").Patch(ctx, pod, patch)
 	}
 	record, _ := memberpod.ResizeOf(m.Object, m.Pod)

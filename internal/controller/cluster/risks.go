@@ -19,7 +19,7 @@ import (
 func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed model.Cluster) {
 	subject := &doctor.Subject{Now: r.Now(), Cluster: s.Cluster, State: s, PlannerInput: observed}
 	var schedules v1alpha2.EtcdSnapshotScheduleList
-	subject.SchedulesKnown = r.Client.List(ctx, &schedules, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)) == nil
+	subject.SchedulesKnown = r.Client.List(ctx, &schedules, client.InNamespace(s.Cluster.Namespace), kube.ByClusterRef(s.Cluster.Name)) == nil
 	for i := range schedules.Items {
 		if schedules.Items[i].Spec.ClusterRef.Name == s.Cluster.Name {
 			subject.Schedules = append(subject.Schedules, schedules.Items[i])

@@ -40,7 +40,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed m
 	case model.DeleteMember:
 		return r.deleteMember(ctx, s.Find(step.Name).Object)
 	case model.DeleteCopy:
-		return r.deleteCopy(ctx, s.FindCopy(model.Copy(step)))
+		return r.deleteCopy(ctx, s.FindCopiedObject(model.CopiedObject(step)))
 	case model.StopPreviousMember:
 		return r.deleteMember(ctx, s.FindPreviousMember(step.Name))
 	case model.StartStartupCheck:
@@ -127,8 +127,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed m
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
 	case model.CreateHeir: // a new member that reuses a set-aside PVC
 		avoid := observe.AvoidedPlaces(observed)
-		intent := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: avoid, ReusableVolume: s.FindPVC(step.Volume)}
-		return r.createMember(ctx, s, observed, intent)
+		wanted := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: avoid, ReusableVolume: s.FindPVC(step.Volume)}
+		return r.createMember(ctx, s, observed, wanted)
 	case model.SweepData:
 		return r.createVolumeHelper(ctx, s, resource.CleanupPod(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
 	case model.ForgetData:
@@ -177,14 +177,14 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed m
 	case model.UpdateMember:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
-			intent.UpdateForRestart(intent.TargetFor(rollout.Target(), o), o, observe.NextPeerURL(s.Cluster, m), step.ByHand)
+			intent.UpdateForRestart(intent.WithMemoryOf(rollout.Target(), o), o, observe.NextPeerURL(s.Cluster, m), step.ByHand)
 		})
 	case model.RenewStandby:
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { intent.RenewStandby(rollout.Target(), o) })
 	case model.BeginResize:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
-			memberpod.BeginResize(intent.TargetFor(rollout.Target(), o), o, m.Pod)
+			memberpod.BeginResize(intent.WithMemoryOf(rollout.Target(), o), o, m.Pod)
 		})
 	case model.AddMemory:
 		m := s.Find(step.Name)

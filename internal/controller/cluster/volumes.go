@@ -69,7 +69,7 @@ func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step mo
 	changed := pvc.DeepCopy()
 	for _, m := range s.Members {
 		if m.PVC == pvc && identity.IsInherited(m.Object) {
-			resource.MarkInheritedPVC(m.Object, m.Pod, changed) // a volume of version 0.5 needs these marks to be reused without an owner
+			resource.RecordInheritedMemberOnPVC(m.Object, m.Pod, changed) // a volume of version 0.5 needs these marks to be reused without an owner
 		}
 	}
 	if s.Cluster.Status.ClusterID != "" { // and this one to be set aside, if its member is removed before it is converted

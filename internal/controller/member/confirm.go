@@ -37,10 +37,10 @@ func (r *Reconciler) confirmPartially(
 func (r *Reconciler) partialReader(step provision.Step) client.Reader {
 	switch step {
 	case provision.LabelPod, provision.LabelVolume: // labels follow from the EtcdMember, and the write fails if its object has changed
-		return kube.Mix(r.Client, r.APIReader, &v1alpha2.EtcdMember{})
+		return kube.ReaderByType(r.Client, r.APIReader, &v1alpha2.EtcdMember{})
 	case provision.CreateVolume, provision.CreateGrantedPod, provision.UseGrant, provision.ReleasePod:
 		// Peers and certificates only go into annotations, which LabelPod corrects.
-		return kube.Mix(r.APIReader, r.Client, &corev1.PodList{}, &corev1.Secret{}, &corev1.ConfigMap{})
+		return kube.ReaderByType(r.APIReader, r.Client, &corev1.PodList{}, &corev1.Secret{}, &corev1.ConfigMap{})
 	default:
 		return nil
 	}

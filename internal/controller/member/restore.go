@@ -62,7 +62,7 @@ func (s *memberState) checkCredentials(secret *corev1.Secret) {
 // once, while the kubelet would wait for minutes.
 func (s *memberState) shouldRefetch() bool {
 	return s.isRestoring() && s.ownsPod() && memberpod.Restores(s.pod) && memberpod.AwaitsSnapshot(s.pod) && len(s.missingSource) == 0 &&
-		podFailure(s.pod) != nil && memberpod.StoreAccess(s.pod) != strings.Join(s.credentialVersions, ",")
+		podFailure(s.pod) != nil && memberpod.StoreSecretVersions(s.pod) != strings.Join(s.credentialVersions, ",")
 }
 
 // neverRan reports whether the Pod that used the grant (the permission to start once on an empty volume) still exists, and ended

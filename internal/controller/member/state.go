@@ -190,7 +190,7 @@ func (s *memberState) planVolume() provision.Volume {
 	p.Lost = c.Status.Phase == corev1.ClaimLost
 	p.SetAside = storage.IsSetAside(c)
 	p.Reusable = storage.AwaitsReassignment(m, c)
-	p.Labelled = resource.IsMarked(m, c) || s.labelsRefused[provision.LabelVolume] != ""
+	p.Labelled = resource.IsMemberRecordedOnPVC(m, c) || s.labelsRefused[provision.LabelVolume] != ""
 	p.NeedsExpansion = s.volumeSize().NeedsRequest()
 	p.Modification = s.modification
 	return p
@@ -224,11 +224,11 @@ func (s *memberState) planPod() provision.Pod {
 
 // refreshedPod returns a Pod with the labels and annotations that may change while the Pod exists.
 func (s *memberState) refreshedPod() *corev1.Pod {
-	intent := resource.PodIntent{Certificates: strings.Join(s.serials, ","), MayServe: s.mayServe(), ReplacesRoot: s.replacesRoot()}
+	wanted := resource.PodIntent{Certificates: strings.Join(s.serials, ","), MayServe: s.mayServe(), ReplacesRoot: s.replacesRoot()}
 	if resource.ReadsPeerAddresses(s.pod) {
-		intent.Peers = s.peers
+		wanted.Peers = s.peers
 	}
-	pod := resource.Pod(s.member, intent)
+	pod := resource.Pod(s.member, wanted)
 	identity.RecordUID(pod, s.pod.UID)
 	if memberpod.IsInheritedPod(s.pod) {
 		memberpod.RecordTrust(s.member, pod)

@@ -76,7 +76,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 }
 
 func (r *Reconciler) labelVolume(ctx context.Context, s *memberState) error {
-	return r.patchObject(ctx, s.pvc, func(o client.Object) { resource.MarkPVC(s.member, o.(*corev1.PersistentVolumeClaim)) })
+	return r.patchObject(ctx, s.pvc, func(o client.Object) { resource.RecordMemberOnPVC(s.member, o.(*corev1.PersistentVolumeClaim)) })
 }
 
 func (r *Reconciler) setVolumeAside(ctx context.Context, s *memberState) error {
@@ -95,20 +95,20 @@ func (r *Reconciler) setVolumeAside(ctx context.Context, s *memberState) error {
 
 func (r *Reconciler) podIntent(s *memberState, grant memberpod.Grant) resource.PodIntent {
 	return resource.PodIntent{
-		OperatorImage:   r.OperatorImage,
-		EtcdRepository:  r.EtcdRepository,
-		EtcdImages:      r.etcdImages(s),
-		PlatformUserIDs: r.PlatformUserIDs,
-		ShutdownDelay:   r.ShutdownDelay,
-		Proxy:           r.Proxy,
-		VolumeUID:       s.volumeUID(),
-		Grant:           grant,
-		Certificates:    strings.Join(s.serials, ","),
-		StoreAccess:     strings.Join(s.credentialVersions, ","),
-		MayFormCluster:  s.cluster.Status.ClusterID == "",
-		MayServe:        s.mayServe(),
-		ReplacesRoot:    s.replacesRoot(),
-		Peers:           s.peers,
+		OperatorImage:       r.OperatorImage,
+		EtcdRepository:      r.EtcdRepository,
+		EtcdImages:          r.etcdImages(s),
+		PlatformUserIDs:     r.PlatformUserIDs,
+		ShutdownDelay:       r.ShutdownDelay,
+		Proxy:               r.Proxy,
+		VolumeUID:           s.volumeUID(),
+		Grant:               grant,
+		Certificates:        strings.Join(s.serials, ","),
+		StoreSecretVersions: strings.Join(s.credentialVersions, ","),
+		MayFormCluster:      s.cluster.Status.ClusterID == "",
+		MayServe:            s.mayServe(),
+		ReplacesRoot:        s.replacesRoot(),
+		Peers:               s.peers,
 	}
 }
 

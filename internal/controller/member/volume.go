@@ -57,7 +57,7 @@ func (s *memberState) setExpanding(conditions condition.Writer) {
 		c.Reason = v1alpha2.ReasonExpansionRequested
 		c.Message = "the PersistentVolumeClaim is about to request " + size.Desired.String()
 	default:
-		c.Reason, c.Message = storage.Expansion(s.pvc)
+		c.Reason, c.Message = storage.ExpansionProgress(s.pvc)
 	}
 	conditions.Put(c)
 }

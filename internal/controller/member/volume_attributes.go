@@ -65,7 +65,7 @@ func (s *memberState) setModifying(conditions condition.Writer) {
 		conditions.Remove(kind)
 		conditions.Set(kind, true, v1alpha2.ReasonExpansionRefused, s.modificationRefusal)
 	case !s.modification.Refused:
-		reason, message := storage.Modification(s.pvc, s.member.Spec.Storage.VolumeAttributesClassName)
+		reason, message := storage.ModificationProgress(s.pvc, s.member.Spec.Storage.VolumeAttributesClassName)
 		if before := s.modifyingCondition(); before == nil || before.Reason != reason {
 			conditions.Remove(kind)
 		}

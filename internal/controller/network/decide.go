@@ -68,7 +68,7 @@ func current(message string) decision {
 	return decision{Condition: progress.Ready.Because(v1alpha2.ReasonPoliciesCurrent, message)}
 }
 
-const notAllowed = "the operator may not apply spec.networkPolicy, and existing policies stay in force: " +
+const notAllowedMessage = "the operator may not apply spec.networkPolicy, and existing policies stay in force: " +
 	"an administrator has to set networkPolicy.forClusters in the operator's chart"
 
 // refuseSpec keeps the default policy, so that asking for stricter policies never opens a cluster.
@@ -77,9 +77,9 @@ func (s *state) refuseSpec() decision {
 	case d.writes(), d.Reason == v1alpha2.ReasonNameTaken:
 		return d
 	case d.Reason != "":
-		return stall(v1alpha2.ReasonPoliciesNotAllowed, "%s. Meanwhile, %s", notAllowed, d.Message)
+		return stall(v1alpha2.ReasonPoliciesNotAllowed, "%s. Meanwhile, %s", notAllowedMessage, d.Message)
 	}
-	return stall(v1alpha2.ReasonPoliciesNotAllowed, notAllowed)
+	return stall(v1alpha2.ReasonPoliciesNotAllowed, notAllowedMessage)
 }
 
 // apply returns the next write for the desired policies, or reports a name conflict.

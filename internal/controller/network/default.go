@@ -32,7 +32,7 @@ func (s *state) decideDefault() decision {
 	case existing == nil && others != nil:
 		return current(fmt.Sprintf("%s, and other NetworkPolicies (%s) decide who may connect. They must admit the operator and the "+
 			"members: if they do not, set spec.networkPolicy. The operator adds none, and %s",
-			anonymous, progress.JoinNames(names(others)), unverified))
+			anonymousClientsMessage, progress.JoinNames(names(others)), unverifiedMessage))
 	case slices.ContainsFunc(others, standsAlone):
 		return decision{remove: existing}
 	}
@@ -46,14 +46,14 @@ func (s *state) decideDefault() decision {
 }
 
 const (
-	anonymous  = "clients need neither a certificate nor a password"
-	unverified = "cannot tell whether the network enforces policies"
+	anonymousClientsMessage = "clients need neither a certificate nor a password"
+	unverifiedMessage       = "cannot tell whether the network enforces policies"
 )
 
 func (s *state) describeDefault(others []*networkingv1.NetworkPolicy) string {
 	c := s.cluster
 	admitted := fmt.Sprintf("%s, so NetworkPolicy %s admits only Pods of namespace %s, and the operator",
-		anonymous, identity.DefaultPolicyName(c.Name), c.Namespace)
+		anonymousClientsMessage, identity.DefaultPolicyName(c.Name), c.Namespace)
 	if others != nil {
 		admitted += fmt.Sprintf(". Other policies (%s) admit more", progress.JoinNames(names(others)))
 	}
@@ -65,7 +65,7 @@ func (s *state) describeDefault(others []*networkingv1.NetworkPolicy) string {
 	if !intent.AllowsAnonymousClients(c) {
 		advice = "It stays until all members require the certificates or passwords of the spec"
 	}
-	return fmt.Sprintf("%s. %s. The operator %s", admitted, advice, unverified)
+	return fmt.Sprintf("%s. %s. The operator %s", admitted, advice, unverifiedMessage)
 }
 
 // servesAnonymousClients reports whether a member still accepts such clients, or would after a restart.

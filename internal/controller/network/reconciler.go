@@ -80,10 +80,11 @@ func isRecorded(c *v1alpha2.EtcdCluster) bool {
 func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decision, error) {
 	switch {
 	case r.Operator == nil && c.Spec.NetworkPolicy != nil:
-		return stall(v1alpha2.ReasonPoliciesNotAllowed, notAllowed), nil
+		return stall(v1alpha2.ReasonPoliciesNotAllowed, notAllowedMessage), nil
 	case r.Operator == nil && intent.NeedsIsolation(c):
 		return stall(v1alpha2.ReasonPoliciesNotAllowed,
-			"%s, but the operator cannot maintain the default NetworkPolicy: an administrator has to set --operator-pods", anonymous), nil
+			"%s, but the operator cannot maintain the default NetworkPolicy: an administrator has to set --operator-pods",
+			anonymousClientsMessage), nil
 	case r.Operator == nil:
 		return decision{}, nil
 	case !isRecorded(c):

@@ -76,12 +76,12 @@ func (w *archiveWorld) begin() string {
 }
 
 func (w *archiveWorld) rotateKey() {
-	identity, err := age.GenerateHybridIdentity()
+	private, err := age.GenerateHybridIdentity()
 	kubetest.Must(w.t, err)
 	secret := &corev1.Secret{}
 	kubetest.Must(w.t, w.store.Get(w.t.Context(), client.ObjectKey{Namespace: "ns", Name: "keys"}, secret))
-	all := identity.String() + "\n" + string(secret.Data[task.KeysFile])
-	secret.Data, w.key = map[string][]byte{task.KeysFile: []byte(all)}, identity.Recipient().String()
+	all := private.String() + "\n" + string(secret.Data[task.KeysFile])
+	secret.Data, w.key = map[string][]byte{task.KeysFile: []byte(all)}, private.Recipient().String()
 	kubetest.Must(w.t, w.store.Update(w.t.Context(), secret))
 }
 

@@ -45,7 +45,7 @@ func (r *ArchiveReconciler) Builder(mgr ctrl.Manager, monitor source.Source) *ct
 // schedulesOf returns the schedules of a cluster.
 func (r *Reconciler) schedulesOf(ctx context.Context, cluster client.Object) (requests []reconcile.Request) {
 	var schedules v1alpha2.EtcdSnapshotScheduleList
-	if r.Client.List(ctx, &schedules, client.InNamespace(cluster.GetNamespace()), kube.OfCluster(cluster.GetName())) != nil {
+	if r.Client.List(ctx, &schedules, client.InNamespace(cluster.GetNamespace()), kube.ByClusterRef(cluster.GetName())) != nil {
 		return nil // the cache has not started yet; when it does, it reports every schedule anyway
 	}
 	for i := range schedules.Items {

@@ -39,7 +39,7 @@ func (s *snapshotState) archiveSettings(kind task.Kind) *task.ArchiveSettings {
 func isInArchivePrefix(ctx context.Context, from client.Reader, snapshot *v1alpha2.EtcdSnapshot) bool {
 	var all v1alpha2.EtcdSnapshotScheduleList
 	cluster := snapshot.Spec.ClusterRef
-	if err := from.List(ctx, &all, client.InNamespace(snapshot.Namespace), kube.OfCluster(cluster.Name)); err != nil {
+	if err := from.List(ctx, &all, client.InNamespace(snapshot.Namespace), kube.ByClusterRef(cluster.Name)); err != nil {
 		return false // the snapshot is still taken, only not registered
 	}
 	return slices.ContainsFunc(all.Items, func(s v1alpha2.EtcdSnapshotSchedule) bool {

@@ -22,7 +22,7 @@ func (s *snapshotState) rejectOriginalPrefix(ctx context.Context, from client.Re
 		return nil
 	}
 	var all v1alpha2.EtcdSnapshotScheduleList
-	if err := from.List(ctx, &all, client.InNamespace(s.snapshot.Namespace), kube.OfCluster(s.snapshot.Spec.ClusterRef.Name)); err != nil {
+	if err := from.List(ctx, &all, client.InNamespace(s.snapshot.Namespace), kube.ByClusterRef(s.snapshot.Spec.ClusterRef.Name)); err != nil {
 		return fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
 	}
 	for i := range all.Items {

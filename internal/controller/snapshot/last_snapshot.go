@@ -39,7 +39,7 @@ func (r *LastSnapshotReconciler) Reconcile(ctx context.Context, req reconcile.Re
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	var all v1alpha2.EtcdSnapshotList
-	if err := r.Client.List(ctx, &all, client.InNamespace(req.Namespace), kube.OfCluster(req.Name)); err != nil {
+	if err := r.Client.List(ctx, &all, client.InNamespace(req.Namespace), kube.ByClusterRef(req.Name)); err != nil {
 		return reconcile.Result{}, fmt.Errorf("list EtcdSnapshots: %w", err)
 	}
 	marks, err := r.readMarks(ctx, cluster, all.Items)
@@ -50,7 +50,7 @@ func (r *LastSnapshotReconciler) Reconcile(ctx context.Context, req reconcile.Re
 	last, verified := newestSnapshots(cluster, all.Items)
 	r.updateMetrics(cluster, last, verified)
 	var schedules v1alpha2.EtcdSnapshotScheduleList
-	if err := r.Client.List(ctx, &schedules, client.InNamespace(req.Namespace), kube.OfCluster(req.Name)); err != nil {
+	if err := r.Client.List(ctx, &schedules, client.InNamespace(req.Namespace), kube.ByClusterRef(req.Name)); err != nil {
 		return reconcile.Result{}, fmt.Errorf("list EtcdSnapshotSchedules: %w", err)
 	}
 	own := slices.DeleteFunc(schedules.Items, func(s v1alpha2.EtcdSnapshotSchedule) bool { return s.Spec.ClusterRef.Name != req.Name })

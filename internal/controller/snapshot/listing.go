@@ -26,7 +26,8 @@ func (r *Reconciler) recordListing(ctx context.Context, s *snapshotState, d back
 	}
 	began := s.jobs[d.DecidingAttempt.Job].CreationTimestamp
 	var all v1alpha2.EtcdSnapshotList
-	if err := r.Client.List(ctx, &all, client.InNamespace(s.snapshot.Namespace), kube.OfCluster(s.snapshot.Spec.ClusterRef.Name)); err != nil {
+	if err := r.Client.List(ctx, &all, client.InNamespace(s.snapshot.Namespace),
+		kube.ByClusterRef(s.snapshot.Spec.ClusterRef.Name)); err != nil {
 		log.FromContext(ctx).Info("cannot compare the EtcdSnapshots with the store", "error", err)
 	}
 	for i := range all.Items {

@@ -79,7 +79,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 // known to. The reason must stay ClaimMissing: it makes the schedule check its PVC.
 func (r *Reconciler) explainPendingPVC(ctx context.Context, snapshot *v1alpha2.EtcdSnapshot, pvc string) string {
 	var all v1alpha2.EtcdSnapshotScheduleList
-	if r.Client.List(ctx, &all, client.InNamespace(snapshot.Namespace), kube.OfCluster(snapshot.Spec.ClusterRef.Name)) != nil {
+	if r.Client.List(ctx, &all, client.InNamespace(snapshot.Namespace), kube.ByClusterRef(snapshot.Spec.ClusterRef.Name)) != nil {
 		return ""
 	}
 	for i := range all.Items {
@@ -169,7 +169,7 @@ func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	}
 	in.Deadline = int64(deadline.Seconds())
 	if c := s.prerequisites.cluster; c != nil {
-		in.Members = &intent.ForBackups(c).Spec
+		in.Members = &intent.WithBackupSettings(c).Spec
 		in.Customization = intent.RecordedCustomization(c)
 		return in
 	}

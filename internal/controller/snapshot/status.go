@@ -94,7 +94,7 @@ func (s *snapshotState) setAccepted(st *v1alpha2.EtcdSnapshotStatus, d backup.Sn
 // setServiceAccount records the cluster's ServiceAccount, because a snapshot may outlive both its cluster and its Jobs.
 func (s *snapshotState) setServiceAccount(st *v1alpha2.EtcdSnapshotStatus) {
 	if c := s.prerequisites.cluster; c != nil {
-		st.ServiceAccountName = intent.ForBackups(c).Spec.ServiceAccountName
+		st.ServiceAccountName = intent.WithBackupSettings(c).Spec.ServiceAccountName
 	}
 }
 

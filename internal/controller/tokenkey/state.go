@@ -60,12 +60,13 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 
 // neededKeys returns the keys of the spec, of a rollback, of a recovery, and of all members and Pods.
 func neededKeys(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember, pods []corev1.Pod) []string {
-	names := map[string]bool{intent.TokenKeyName(c): true, intent.TokenKeyName(intent.Target(c, false)): true}
+	names := map[string]bool{intent.TokenKeyName(c): true, intent.TokenKeyName(intent.RolloutTarget(c, false)): true}
 	if intent.SuccessorName(c) != "" {
 		// A recovery's first member starts with the desired or the previous configuration. Only package observe knows which, so keep both keys.
 		desired := c.DeepCopy()
 		desired.Status.Rollout = nil
-		members = append(slices.Clip(members), *resource.SuccessorMember(desired, nil), *resource.SuccessorMember(intent.Target(c, false), nil))
+		members = append(slices.Clip(members), *resource.SuccessorMember(desired, nil),
+			*resource.SuccessorMember(intent.RolloutTarget(c, false), nil))
 	}
 	for i := range members {
 		if tokens := members[i].Spec.SignedTokens; tokens != nil {

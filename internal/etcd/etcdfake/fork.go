@@ -8,10 +8,10 @@ import (
 
 // Fork returns a second World that begins in the state of w and then changes independently, with its own clock. Both share their logs,
 // which are never modified.
-func (w *World) Fork(clock clock.PassiveClock) *World {
+func (w *World) Fork(c clock.PassiveClock) *World {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	f := New(clock)
+	f := New(c)
 	f.corruptions = w.corruptions
 	f.versionsChecked = w.versionsChecked
 	f.defragmentationTime = w.defragmentationTime

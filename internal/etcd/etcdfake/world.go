@@ -48,10 +48,10 @@ type volume struct {
 	dbSize, dbSizeInUse int64
 }
 
-// New returns an empty World that uses clock.
-func New(clock clock.PassiveClock) *World {
+// New returns an empty World that takes its time from c.
+func New(c clock.PassiveClock) *World {
 	return &World{
-		clock:     clock,
+		clock:     c,
 		volumes:   map[string]*volume{},
 		firstLogs: map[string]*entry{},
 		cuts:      map[[2]string]bool{},

@@ -17,7 +17,7 @@ func isNotHealthy(m model.Member) bool { return !m.Healthy() }
 // ReportsMayStop reports whether the status tells users after d that they may stop the external member with this peer URL.
 func ReportsMayStop(c model.Cluster, d model.Decision, peerURL string) bool {
 	return !d.Advances() && !c.Disabled && slices.ContainsFunc(c.Join.External, func(m model.Member) bool {
-		return m.ListedPeerURL == peerURL && safety.MayStop(c, m).Allowed()
+		return m.ListedPeerURL == peerURL && safety.MayStopExternal(c, m).Allowed()
 	})
 }
 
@@ -29,7 +29,7 @@ func SidesAgree(c model.Cluster) bool {
 	if c.Join.Compared && c.Count(model.IsVoter) > 0 {
 		return true
 	}
-	return safety.OursAreWhole(c, model.Member{}) == "" && c.DataAgrees
+	return safety.ManagedMembersObstacle(c, model.Member{}) == "" && c.DataAgrees
 }
 
 // ReportsStageReached reports whether the status shows the stage as reached after d. A stalled join can only reach the stage Leave.
@@ -43,8 +43,8 @@ func HasReachedStage(c model.Cluster) bool {
 	case model.JoinLearn:
 		return c.HasMemberList && safety.CheckCompatibility(c).Allowed() && c.Count(isFollowing) > 0
 	case model.JoinVote:
-		return c.HasMemberList && c.Join.Compared && safety.OursAreWhole(c, model.Member{}) == "" &&
-			safety.OthersAreHealthy(c, model.Member{}) == ""
+		return c.HasMemberList && c.Join.Compared && safety.ManagedMembersObstacle(c, model.Member{}) == "" &&
+			safety.ExternalMembersObstacle(c, model.Member{}) == ""
 	case model.JoinLeave:
 		return c.CountPresent()+len(c.Orphans)+len(c.UnknownMembers) == 0
 	default:
@@ -201,7 +201,7 @@ func stallWithoutExternal() (model.Decision, bool) {
 
 // RetireExternal removes stopped external members from etcd, and transfers leadership to a managed member.
 func RetireExternal(c model.Cluster) (model.Decision, bool) {
-	if m, ok := c.External().FirstMember(func(m model.Member) bool { return safety.MayRetire(c, m).Allowed() }); ok {
+	if m, ok := c.External().FirstMember(func(m model.Member) bool { return safety.MayRemoveExternal(c, m).Allowed() }); ok {
 		return model.AskEtcd(model.Remove{Member: m.Ref()}, reasons.RetiringMember,
 			fmt.Sprintf("removing the external member %s from etcd: it has stopped", m.Name))
 	}
@@ -226,7 +226,7 @@ func FollowAsLearner(c model.Cluster) (model.Decision, bool) {
 	case c.IsInStage(model.JoinLearn) && HasReachedStage(c):
 		return model.WaitFor(reasons.Learning, "a learner is replicating from the external cluster: "+adviceAfterLearning(c),
 			progress.RepairDelay)
-	case refusal.Allowed() || (c.Count(model.IsJoiner) == 0 && c.Count(model.IsStaying) >= c.Want):
+	case refusal.Allowed() || (c.Count(model.IsNewMember) == 0 && c.Count(model.IsStaying) >= c.Want):
 		return model.NoDecision()
 	case refusal.Invariant == safety.InvariantAddresses: // DNS may still have the address of a Pod that has just restarted
 		return model.WaitForInvariant(reasons.JoinNotAllowed, "cannot join: "+refusal.String(), refusal, progress.RetryDelay)
@@ -265,10 +265,10 @@ func AwaitStage(c model.Cluster) (model.Decision, bool) {
 	case len(c.Join.External) == 0:
 		return stallWithoutExternal()
 	case len(c.Alarms) > 0:
-		return model.Stall(reasons.JoinUnsafe, "do not stop any external member: "+safety.NoAlarm(c, model.Member{}))
+		return model.Stall(reasons.JoinUnsafe, "do not stop any external member: "+safety.AlarmObstacle(c, model.Member{}))
 	case c.Join.Compared && c.IsInStage(model.JoinOwn):
 		return awaitStops(c)
-	case safety.OthersAreHealthy(c, model.Member{}) != "":
+	case safety.ExternalMembersObstacle(c, model.Member{}) != "":
 		return awaitExternal(c)
 	case c.Join.Compared:
 		return model.WaitFor(reasons.Voting,
@@ -289,7 +289,7 @@ func awaitStops(c model.Cluster) (model.Decision, bool) {
 			"these external members will be removed once the leader cannot reach them either: "+model.MemberNames(unhealthy)+
 				model.MemberProblems(unhealthy), progress.RetryDelay)
 	}
-	if refusal := safety.MayStop(c, c.Join.External[0]); !refusal.Allowed() {
+	if refusal := safety.MayStopExternal(c, c.Join.External[0]); !refusal.Allowed() {
 		return model.WaitForInvariant(reasons.Joining, "do not stop any external member yet: "+refusal.String(), refusal, progress.RetryDelay)
 	}
 	return model.WaitFor(reasons.AwaitingStop, "stop one of these external members, and keep its data: "+model.MemberNames(c.Join.External),

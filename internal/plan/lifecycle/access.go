@@ -28,7 +28,7 @@ func ReportAccessDenied(c model.Cluster) (model.Decision, bool) {
 func adviseOutage(c model.Cluster) string {
 	lost := c.MembersThat(func(m model.Member) bool { return model.IsVoter(m) && m.Lost && !model.IsServing(m) })
 	isHeld := func(m model.Member) bool {
-		return m.DistrustsOperator() && model.NeedsRestart(m) && safety.QuorumWithout(c, m) != ""
+		return m.DistrustsOperator() && model.NeedsRestart(m) && safety.RestartQuorumObstacle(c, m) != ""
 	}
 	if len(lost) == 0 || c.Count(isHeld) == 0 {
 		return ""

@@ -68,7 +68,7 @@ func hasLingeringClients(m model.Member) bool {
 
 // IsWorthDraining reports whether m would keep its clients waiting for long, and the others can serve them.
 func IsWorthDraining(c model.Cluster, m model.Member) bool {
-	return !safety.IsReadQuickly(model.DataSize(c)) && len(c.Alarms) == 0 && safety.MayWithhold(c, m)
+	return !safety.IsReadQuickly(model.DataSize(c)) && len(c.Alarms) == 0 && safety.MayWithholdClients(c, m)
 }
 
 // IsDrainedForDefrag reports whether m leaves the client Service and restarts before a requested defragmentation.

@@ -49,7 +49,8 @@ func awaitComparison(c model.Cluster, doing string) (model.Decision, bool) {
 // LeadWithKeptData transfers leadership away from a member with wrong data. It runs before members are added, because they copy the leader.
 func LeadWithKeptData(c model.Cluster) (model.Decision, bool) {
 	leader, ok := c.FirstMember(model.IsLeader)
-	wouldBeCopied := leader.Data.IsWrong() && c.Count(model.IsJoiner) > 0 // replacing the leader may be blocked by Manual mode or maxPerHour
+	wouldBeCopied := leader.Data.IsWrong() &&
+		c.Count(model.IsNewMember) > 0 // replacing the leader may be blocked by Manual mode or maxPerHour
 	isWrong := wouldBeCopied || leader.Data.Trust == copies.GivenUp
 	if !ok || !isWrong {
 		return model.NoDecision()

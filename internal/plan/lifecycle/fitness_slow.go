@@ -46,7 +46,7 @@ func RelieveFollower(c model.Cluster) (model.Decision, bool) {
 	}) {
 		switch {
 		case m.WithheldReason == model.ForDefragmentation:
-		case c.ManualReplacement || !MayTry(c, model.ClientsRemediation) || !areOthersHealthy(c, m) || !safety.MayWithhold(c, m):
+		case c.ManualReplacement || !MayTry(c, model.ClientsRemediation) || !areOthersHealthy(c, m) || !safety.MayWithholdClients(c, m):
 		case !model.IsWithheld(m):
 			return model.TakeStep(model.WithholdClients{Name: m.Name, Reason: string(m.Slow)}, reasons.WithholdingClients,
 				fmt.Sprintf("removing %s from the client Service, because it has %s; it remains a voter", m.Name, m.Slow.Explain()))

@@ -10,13 +10,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// JoinNewMember takes the next step for a new member. It is added to etcd as a learner, gets the permission to start on an empty volume,
+// BringUpNewMember takes the next step for a new member. It is added to etcd as a learner, gets the permission to start on an empty volume,
 // gets the member list, starts, and is promoted once it has caught up. etcd accepts only one learner, so an existing learner comes first.
-func JoinNewMember(c model.Cluster) (model.Decision, bool) {
-	if m, ok := c.FirstMember(func(m model.Member) bool { return model.IsJoiner(m) && m.Role == model.Learner }); ok {
+func BringUpNewMember(c model.Cluster) (model.Decision, bool) {
+	if m, ok := c.FirstMember(func(m model.Member) bool { return model.IsNewMember(m) && m.Role == model.Learner }); ok {
 		return bringUpMember(c, m)
 	}
-	m, ok := c.FirstMember(model.IsJoiner)
+	m, ok := c.FirstMember(model.IsNewMember)
 	if !ok {
 		return model.NoDecision()
 	}

@@ -159,7 +159,7 @@ func EndMove(c model.Cluster) (model.Decision, bool) {
 		}
 	}
 	// If the cluster was scaled up meanwhile, the new member is not surplus. Remove it anyway: the next one has no node restrictions.
-	isStranded := func(m model.Member) bool { return model.IsJoiner(m) && m.Confined && m.LacksCapacity }
+	isStranded := func(m model.Member) bool { return model.IsNewMember(m) && m.Confined && m.LacksCapacity }
 	if m, ok := c.FirstMember(isStranded); ok && c.Count(model.IsMoving) == 0 {
 		return model.TakeStep(model.MarkLeaving{Name: m.Name, Reason: reasons.ScaledDown, Keep: false}, reasons.MoveGivenUp,
 			"removing "+m.Name+": it was created for a move, but cannot be scheduled")

@@ -89,17 +89,17 @@ func awaitsNewMember(c model.Cluster, m model.Member) bool {
 	if !ok {
 		return c.Count(model.IsStaying)-c.Count(model.IsReplacementPending) < c.Want && safety.MayAdd(c, model.Member{}).Allowed()
 	}
-	return shouldAwaitJoiner(c, joiner, m)
+	return shouldAwaitNewMember(c, joiner, m)
 }
 
 // mayAddDespiteBrokenVoter reports whether a new member may join while a broken voter is still listed. A ready spare has joined already.
 func mayAddDespiteBrokenVoter(c model.Cluster) bool {
-	return c.Voters() >= addFirstFrom && !c.Spare.IsReady() && safety.QuorumWithoutLearner(c, model.Member{}) == ""
+	return c.Voters() >= addFirstFrom && !c.Spare.IsReady() && safety.PromotionQuorumObstacle(c, model.Member{}) == ""
 }
 
 // isJoiningReplacement reports whether m is joining, and is not itself being replaced.
 func isJoiningReplacement(m model.Member) bool {
-	return model.IsJoiner(m) && !model.IsReplacementPending(m)
+	return model.IsNewMember(m) && !model.IsReplacementPending(m)
 }
 
 // enoughVotersRemain reports whether enough voters remain without those that are being replaced.
@@ -109,9 +109,9 @@ func enoughVotersRemain(c model.Cluster) bool {
 	}) >= c.Want
 }
 
-// shouldAwaitJoiner reports whether m still has to stay although joiner has begun to join. If m still serves, it stays until joiner can
+// shouldAwaitNewMember reports whether m still has to stay although joiner has begun to join. If m still serves, it stays until joiner can
 // vote. If m is broken, it leaves as soon as something keeps joiner from becoming a voter, because m itself may be the obstacle.
-func shouldAwaitJoiner(c model.Cluster, joiner, m model.Member) bool {
+func shouldAwaitNewMember(c model.Cluster, joiner, m model.Member) bool {
 	switch {
 	case joiner.Lost, isLearnerStuck(c, joiner):
 		return model.IsUseful(m) // the joiner itself is replaced first
@@ -138,13 +138,13 @@ func mustMakeRoom(c model.Cluster, joiner, m model.Member) bool {
 // joining, it chooses no voter, unless the promotion has to wait for that. It skips leaving members: RemoveLeaving removes them.
 func nextLost(c model.Cluster) (model.Member, string, bool) {
 	isAwaited := c.Count(func(m model.Member) bool { return model.IsReplacementPending(m) && replacementFirst(c, m) }) > 0
-	joining := (isJoinProgressing(c) || isAwaited) && safety.QuorumWithoutLearner(c, model.Member{}) == ""
+	joining := (isJoinProgressing(c) || isAwaited) && safety.PromotionQuorumObstacle(c, model.Member{}) == ""
 	lost := c.MembersThat(func(m model.Member) bool {
 		if m.Leaving() || model.IsReplacementPending(m) {
 			return false
 		}
-		awaitsJoiner := m.Role == model.Voter && joining
-		return isLearnerStuck(c, m) || (model.IsLost(m) && !awaitsJoiner)
+		awaitsNewMember := m.Role == model.Voter && joining
+		return isLearnerStuck(c, m) || (model.IsLost(m) && !awaitsNewMember)
 	})
 	for _, m := range lost {
 		if mayStartReplacement(c, m).Allowed() {
@@ -176,7 +176,7 @@ func lossReason(c model.Cluster, m model.Member) string {
 // isJoinProgressing reports whether a member is joining without an obstacle. A joining member that has an obstacle must not delay
 // replacements: for example, it may need the node of a lost member.
 func isJoinProgressing(c model.Cluster) bool {
-	m, ok := c.FirstMember(func(m model.Member) bool { return model.IsJoiner(m) && m.LossReason == "" })
+	m, ok := c.FirstMember(func(m model.Member) bool { return model.IsNewMember(m) && m.LossReason == "" })
 	switch {
 	case !ok:
 		return false
@@ -219,7 +219,7 @@ func mayStartReplacement(c model.Cluster, m model.Member) model.Refusal {
 	if refusal := safety.MayRemove(c, m); m.Role != model.Unlisted && !lastOne && !refusal.Allowed() {
 		return refusal
 	}
-	return cmp.Or(safety.MayStartAnother(c, m), checkReplacementSlot(c, m))
+	return cmp.Or(safety.MayStartReplacement(c, m), checkReplacementSlot(c, m))
 }
 
 // AwaitReplacement reports why a lost member is not replaced yet. It comes after all steps that are possible anyway.

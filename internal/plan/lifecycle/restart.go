@@ -50,7 +50,7 @@ func MayRestartOptionally(c model.Cluster, m model.Member) bool {
 	isFollower := m.Presence == model.PodPresent && !m.Down && !m.Leader()
 	isGoodTime := c.HasMemberList && c.Count(isUnsteady) == 0 &&
 		c.Recovery.Phase != model.RecoveryChecking // a recovery may be reading its data
-	keepsQuorum := safety.MayWithhold(c, m) && safety.MayInterrupt(c, m, model.Restart).Allowed()
+	keepsQuorum := safety.MayWithholdClients(c, m) && safety.MayInterrupt(c, m, model.Restart).Allowed()
 	return RestartObstacle(c, m) == "" && !wouldBackOff(m) && isFollower && isGoodTime && keepsQuorum
 }
 

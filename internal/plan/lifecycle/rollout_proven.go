@@ -45,9 +45,9 @@ func lastReplacementReason(c model.Cluster) string {
 	return ""
 }
 
-// ChangeLearner replaces a learner that does not start, if a voter is missing or must be replaced, and the next learner would get different
-// settings.
-func ChangeLearner(c model.Cluster) (model.Decision, bool) {
+// ReplaceLearner replaces a learner that does not start, if a voter is missing or must be replaced, and the next learner would get
+// different settings.
+func ReplaceLearner(c model.Cluster) (model.Decision, bool) {
 	m, ok := c.FirstMember(func(m model.Member) bool { return model.IsLearner(m) && isJoiningReplacement(m) && FailsToStart(c, m) })
 	remains := func(o model.Member) bool {
 		return model.IsVoter(o) && model.IsStaying(o) && !o.Lost && !o.ReplacementRequested

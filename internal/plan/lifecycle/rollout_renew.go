@@ -14,7 +14,7 @@ import (
 // isReplacingForSettings reports whether a member joins that will replace a voter because of its settings.
 func isReplacingForSettings(c model.Cluster) bool {
 	joining := c.Count(func(m model.Member) bool {
-		return model.IsJoiner(m) && !model.NeedsReplacement(m) && !model.IsReplacementPending(m)
+		return model.IsNewMember(m) && !model.NeedsReplacement(m) && !model.IsReplacementPending(m)
 	})
 	return joining > 0 && c.Count(func(m model.Member) bool {
 		return model.IsVoter(m) && model.NeedsReplacement(m) && !model.IsReplacementPending(m)

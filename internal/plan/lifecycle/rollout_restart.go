@@ -117,17 +117,17 @@ func isPeerURLChanging(m model.Member) bool {
 	return model.HasListedPeerURL(m) && m.ListedPeerURL == m.WantedPeerURL && m.ConfiguredPeerURL != m.WantedPeerURL
 }
 
-// isHiddenFromJoiner reports whether a new member cannot reach the only voter m, because etcd lists m under a URL where it does not listen
-// yet. The restart for that URL would wait for the new member, so the change of the URL has to begin again later.
-func isHiddenFromJoiner(c model.Cluster, m model.Member) bool {
+// isHiddenFromNewMember reports whether a new member cannot reach the only voter m, because etcd lists m under a URL where it does not
+// listen yet. The restart for that URL would wait for the new member, so the change of the URL has to begin again later.
+func isHiddenFromNewMember(c model.Cluster, m model.Member) bool {
 	return c.Voters() == 1 && model.IsVoter(m) && m.ListedPeerURL != "" && m.ListedPeerURL != m.ConfiguredPeerURL &&
-		c.Count(model.IsJoiner) > 0
+		c.Count(model.IsNewMember) > 0
 }
 
 // UpdatePeerURLs corrects a wrong peer URL in etcd's member list. It comes before all rules that wait for a member, because the other
 // members may be unable to reach that member until then.
 func UpdatePeerURLs(c model.Cluster) (model.Decision, bool) {
-	m, ok := c.FirstMember(func(m model.Member) bool { return hasUnexpectedPeerURL(m) || isHiddenFromJoiner(c, m) })
+	m, ok := c.FirstMember(func(m model.Member) bool { return hasUnexpectedPeerURL(m) || isHiddenFromNewMember(c, m) })
 	if !ok {
 		return model.NoDecision()
 	}

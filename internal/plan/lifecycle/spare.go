@@ -68,9 +68,9 @@ func spareInTheWay(c model.Cluster, m model.Member) string {
 		return "the spare is disabled, or replicas is below 3"
 	case m.ShouldPause:
 		return "it was paused"
-	case m.Responded() && model.IsFull(m) && !model.HasFreeSpace(c, m):
+	case m.Responded() && model.IsFull(m) && !model.DefragmentationWouldHelp(c, m):
 		return "its database is nearly full, and NOSPACE would block all writes"
-	case c.Count(model.IsJoiner) > 0:
+	case c.Count(model.IsNewMember) > 0:
 		return "another member is joining, and etcd accepts only one learner"
 	case len(c.Alarms) > 0:
 		return "etcd has raised an alarm, and a learner can be neither defragmented nor compared"

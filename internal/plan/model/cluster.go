@@ -36,7 +36,7 @@ type Cluster struct {
 	PreviousObjects  []string             // leftovers of a previous cluster with the same name, as "Kind name"
 	HasPreviousPVC   bool                 // one of PreviousObjects is a PVC, which is deleted with its owner
 	OwnerlessObjects []string             // a previous cluster's objects without an owner, which are never garbage-collected
-	Copies           []Copy               // objects that a backup tool or a user has created from an export of the operator's objects
+	Copies           []CopiedObject       // objects that a backup tool or a user has created from an export of the operator's objects
 	CopiedVolumes    []string             // unused PVCs that a backup tool has restored; their data may be stale
 	NameConflicts    []string             // objects outside this cluster that have a needed name, as "Kind name"
 	Origin           PreviousClusterSigns // signs of a previous cluster with data
@@ -76,7 +76,7 @@ type Cluster struct {
 	StartupCheck StartupCheck
 	Space        Space
 	VolumeGrowth VolumeGrowth
-	History      History
+	History      KeyHistory
 	Consistency  Consistency
 	Archiving    Archiving
 	Activities   Activities
@@ -226,8 +226,9 @@ type Restore struct {
 	OwnerlessPods   []string // Pods of the previous cluster that are not deleted with its EtcdMembers
 }
 
-// Copy is a Pod or an EtcdMember that was created from a backup or an export of the operator's objects. The operator has never used it.
-type Copy struct{ Kind, Name string }
+// CopiedObject is a Pod or an EtcdMember that was created from a backup or an export of the operator's objects. The operator has never used
+// it.
+type CopiedObject struct{ Kind, Name string }
 
 // Orphan is a volume of this cluster without an EtcdMember.
 type Orphan struct {

@@ -88,8 +88,8 @@ func (p Position) EndsLike(other Position) bool {
 	return p.Index > 0 && p.ClusterID == other.ClusterID && p.Term == other.Term && p.Index == other.Index
 }
 
-// FindCopy returns the data source with this name.
-func FindCopy(all []DataSource, name string) (DataSource, bool) {
+// FindSource returns the data source with this name.
+func FindSource(all []DataSource, name string) (DataSource, bool) {
 	if i := slices.IndexFunc(all, func(s DataSource) bool { return s.Name == name }); i >= 0 {
 		return all[i], true
 	}

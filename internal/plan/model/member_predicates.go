@@ -18,8 +18,8 @@ func IsResponding(m Member) bool { return m.Responded() || m.AccessDenied() }
 // IsStaying reports whether m is not marked as leaving.
 func IsStaying(m Member) bool { return !m.Leaving() }
 
-// IsJoiner reports whether m is on its way to become a voter. That is any new member, not only one of spec.join.
-func IsJoiner(m Member) bool { return m.Role != Voter && !m.Leaving() }
+// IsNewMember reports whether m is on its way to become a voter. That is any new member, not only one of spec.join.
+func IsNewMember(m Member) bool { return m.Role != Voter && !m.Leaving() }
 
 // IsHealthyVoter reports whether m is a healthy voter that keeps serving. A Pod that is being deleted may still respond for a moment.
 func IsHealthyVoter(m Member) bool { return m.Role == Voter && m.Healthy() && !m.Stopping() }

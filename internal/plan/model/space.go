@@ -23,8 +23,8 @@ func LeastQuotaFor(database int64) int64 { return (database/maxQuotaShare + 1) *
 // IsFull reports whether m would soon raise NOSPACE again.
 func IsFull(m Member) bool { return !FitsQuota(m.DBSize, m.Quota) }
 
-// History describes the old revisions of keys, which use space in the database until they are compacted.
-type History struct {
+// KeyHistory describes the old revisions of keys, which use space in the database until they are compacted.
+type KeyHistory struct {
 	Revision int64 // the newest revision
 
 	// PlannedRevision is the revision up to which the operator compacts once Since has reached keptHistory; 0 if nothing is planned.
@@ -77,10 +77,10 @@ const (
 	shortWALSize = 4 * 64 << 20
 )
 
-// HasFreeSpace reports whether a defragmentation would bring the database of m well below its quota. Every database holds some data, so a
-// used space of 0 means that it is unknown. After a failed defragmentation the result is false. That keeps CompactHistory running, which
-// shows whether keys were deleted since.
-func HasFreeSpace(c Cluster, m Member) bool {
+// DefragmentationWouldHelp reports whether a defragmentation would bring the database of m well below its quota. Every database holds some
+// data, so a used space of 0 means that it is unknown. After a failed defragmentation the result is false. That keeps CompactHistory
+// running, which shows whether keys were deleted since.
+func DefragmentationWouldHelp(c Cluster, m Member) bool {
 	used := UsedSpace(c, m)
 	return used > 0 && used <= m.Quota/100*MaxUsedShare && !c.LastAttempt(DefragRemediation).HasFailed()
 }
@@ -97,7 +97,7 @@ func UsedSpace(c Cluster, m Member) int64 {
 
 // CanDefragment reports whether a defragmentation would free enough space in m, and the volume can hold the temporary copy.
 func CanDefragment(c Cluster, m Member) bool {
-	return HasFreeSpace(c, m) && HasSpaceForDefrag(c, m)
+	return DefragmentationWouldHelp(c, m) && HasSpaceForDefrag(c, m)
 }
 
 // HasSpaceForDefrag reports whether the volume of m can hold a copy of its data, in addition to the database and the WAL.

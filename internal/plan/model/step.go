@@ -127,7 +127,7 @@ type (
 	// DropVolume deletes a volume that was set aside: it has expired, or it is empty and uses quota that a new one needs.
 	DropVolume struct{ Volume string }
 	// DeleteCopy deletes a Pod or an EtcdMember that was created from a backup or an export.
-	DeleteCopy Copy
+	DeleteCopy CopiedObject
 	// StopPreviousMember deletes an orphaned EtcdMember of a previous cluster. Its Pod goes with it, and its volume stays.
 	StopPreviousMember struct{ Name string }
 )

@@ -46,7 +46,7 @@ func restoreVolumes(c model.Cluster) (model.Decision, bool) {
 	source, d, isUnproven := prepareSuccessor(c)
 	hasOrphans := len(c.Restore.PreviousMembers)+len(c.Restore.OwnerlessPods) > 0
 	switch isStopping := c.Recovery.Phase == model.RecoveryStopping; {
-	case isStopping && hasOrphans && safety.SuccessorProven(c, model.Member{}) == "": // no volume is read again in between: clients wait
+	case isStopping && hasOrphans && safety.SuccessorObstacle(c, model.Member{}) == "": // no volume is read again in between: clients wait
 		return stopPreviousMember(c)
 	case isUnproven:
 		return d, true
@@ -67,7 +67,7 @@ func restoreVolumes(c model.Cluster) (model.Decision, bool) {
 // reportOmittedVoter stalls while an orphaned voter may accept writes that no chosen volume gets.
 func reportOmittedVoter(c model.Cluster) (model.Decision, bool) {
 	for _, m := range c.Restore.PreviousMembers {
-		if _, isChosen := model.FindCopy(c.Recovery.Sources, m.Volume); m.Voter && !isChosen {
+		if _, isChosen := model.FindSource(c.Recovery.Sources, m.Volume); m.Voter && !isChosen {
 			return model.Stall(reasons.VolumesRetained,
 				fmt.Sprintf("%[1]s of the previous cluster may still accept writes: add its volume %[2]s to "+
 					"--from; to do without it, run: kubectl -n %[3]s annotate --overwrite etcdmember %[1]s "+

@@ -29,18 +29,18 @@ var transientFailures = []string{reasons.Interrupted, reasons.StoreUnreachable, 
 const maxRestarts = 3
 
 // SuccessorAfter returns the state of the successor after a container failure.
-func SuccessorAfter(n model.Successor, s ContainerFailure) model.Successor {
+func SuccessorAfter(successor model.Successor, failure ContainerFailure) model.Successor {
 	switch {
-	case n.SharedVolume != "" && (s.Reason == reasons.NoRoom || s.Reason == reasons.DataUnreadable):
-		n.Lacks = model.LacksSpace
-		n.Problem = n.SharedVolume + ": " + s.Message
-	case slices.Contains(transientFailures, s.Reason) && s.Restarts <= maxRestarts:
-		n.Problem = s.Message
+	case successor.SharedVolume != "" && (failure.Reason == reasons.NoRoom || failure.Reason == reasons.DataUnreadable):
+		successor.Lacks = model.LacksSpace
+		successor.Problem = successor.SharedVolume + ": " + failure.Message
+	case slices.Contains(transientFailures, failure.Reason) && failure.Restarts <= maxRestarts:
+		successor.Problem = failure.Message
 	default:
-		n.State = model.SuccessorFailed
-		n.Problem = "the new member cannot start with the data: " + s.Reason + ": " + s.Message
+		successor.State = model.SuccessorFailed
+		successor.Problem = "the new member cannot start with the data: " + failure.Reason + ": " + failure.Message
 	}
-	return n
+	return successor
 }
 
 // prepareSuccessor chooses the source, and returns the next step or wait for the successor. It returns false once the successor is
@@ -64,23 +64,23 @@ func prepareSuccessor(c model.Cluster) (model.DataSource, model.Decision, bool) 
 
 // ensureUsableSuccessor names a new successor if there is none, or if the current one is unusable.
 func ensureUsableSuccessor(c model.Cluster, source model.DataSource) (model.Decision, bool) {
-	n := c.Recovery.Successor
+	successor := c.Recovery.Successor
 	switch {
-	case n.State == model.NoSuccessor:
+	case successor.State == model.NoSuccessor:
 		return nameSuccessor(source.InUse && c.IsQuorumGone() && c.Recovery.Phase == model.RecoveryChecking)
 	case whySpeculationFailed(c) != "":
 		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying with another new member: "+whySpeculationFailed(c))
-	case n.State == model.SuccessorLost:
-		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying with another new member: "+n.Problem)
-	case isOutdatedFor(n, source):
+	case successor.State == model.SuccessorLost:
+		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying with another new member: "+successor.Problem)
+	case isOutdatedFor(successor, source):
 		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering,
-			"retrying with another new member: the data or the settings for "+n.Name+" have changed")
-	case n.State != model.SuccessorFailed:
-		return moveSuccessor(c)
+			"retrying with another new member: the data or the settings for "+successor.Name+" have changed")
+	case successor.State != model.SuccessorFailed:
+		return fallBackToSharedVolume(c)
 	case !canAbortRecovery(c) && c.SinceLastStep >= placementTimeout:
-		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying: "+n.Problem)
+		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying: "+successor.Problem)
 	}
-	return failRecovery(c, n.Problem)
+	return failRecovery(c, successor.Problem)
 }
 
 func nameSuccessor(speculative bool) (model.Decision, bool) {
@@ -88,9 +88,10 @@ func nameSuccessor(speculative bool) (model.Decision, bool) {
 		"choosing the name of the new member that restores the data")
 }
 
-func isOutdatedFor(n model.Successor, source model.DataSource) bool {
-	hasOtherSource := n.State >= model.SuccessorHasPod && n.Source != source.Name && (n.Source != "" || source.Kind != model.OnVolume)
-	return n.Outdated || hasOtherSource || hasStaleCopy(n, source)
+func isOutdatedFor(successor model.Successor, source model.DataSource) bool {
+	hasOtherSource := successor.State >= model.SuccessorHasPod && successor.Source != source.Name &&
+		(successor.Source != "" || source.Kind != model.OnVolume)
+	return successor.Outdated || hasOtherSource || hasStaleCopy(successor, source)
 }
 
 // startSender creates the Pod that sends s. An ordinary successor gets the data from the inspection Pod, so that it is exactly the data
@@ -102,71 +103,72 @@ func startSender(c model.Cluster, s model.DataSource) (model.Decision, bool) {
 	return readSource(s)
 }
 
-// moveSuccessor falls back to a second directory on a previous member's volume if the successor gets no volume. It tries each volume once.
-func moveSuccessor(c model.Cluster) (model.Decision, bool) {
-	n := c.Recovery.Successor
+// fallBackToSharedVolume falls back to a second directory on a previous member's volume if the successor gets no volume. It tries each
+// volume once.
+func fallBackToSharedVolume(c model.Cluster) (model.Decision, bool) {
+	successor := c.Recovery.Successor
 	if why := c.RefusalOf(model.CreateSuccessorVolume{}); why != "" {
-		n.Lacks = model.LacksVolume
-		n.Problem = why
+		successor.Lacks = model.LacksVolume
+		successor.Problem = why
 	}
-	timeout, isShort := map[model.Shortage]time.Duration{
+	timeout, lacksSomething := map[model.Shortage]time.Duration{
 		model.LacksNode: placementTimeout, model.LacksVolume: volumeTimeout, model.LacksSpace: 0,
-	}[n.Lacks]
+	}[successor.Lacks]
 	switch {
-	case !isShort || n.Age < timeout:
+	case !lacksSomething || successor.Age < timeout:
 		return model.NoDecision()
-	case len(n.ShareableVolumes) > 0:
-		return model.TakeStep(model.NameSuccessor{Beside: n.ShareableVolumes[0]}, reasons.Recovering,
-			"restoring into a separate directory on the existing PVC "+n.ShareableVolumes[0]+": "+n.Problem)
-	case n.SharedVolume == "":
+	case len(successor.ShareableVolumes) > 0:
+		return model.TakeStep(model.NameSuccessor{Beside: successor.ShareableVolumes[0]}, reasons.Recovering,
+			"restoring into a separate directory on the existing PVC "+successor.ShareableVolumes[0]+": "+successor.Problem)
+	case successor.SharedVolume == "":
 		return model.NoDecision()
 	case !canAbortRecovery(c) && c.SinceLastStep >= placementTimeout:
-		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying: "+n.Problem)
+		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying: "+successor.Problem)
 	}
-	return failRecovery(c, "no new volume is available, and no existing one has space for a second copy of the data ("+n.Problem+
+	return failRecovery(c, "no new volume is available, and no existing one has space for a second copy of the data ("+successor.Problem+
 		"): add a disk, raise the storage quota, or increase storage.size")
 }
 
 func createSuccessor(c model.Cluster, source model.DataSource) (model.Decision, bool) {
-	switch n := c.Recovery.Successor; {
-	case n.State < model.SuccessorRestoring && source.Sender == model.NoSender:
+	switch successor := c.Recovery.Successor; {
+	case successor.State < model.SuccessorRestoring && source.Sender == model.NoSender:
 		return startSender(c, source)
-	case n.State == model.SuccessorNamed:
-		return model.TakeStep(model.CreateSuccessorVolume{}, reasons.Recovering, "preparing a volume for "+n.Name)
-	case n.State == model.SuccessorHasVolume && n.Problem != "":
-		return awaitInRecovery(c, n.Problem)
-	case n.State == model.SuccessorHasVolume:
+	case successor.State == model.SuccessorNamed:
+		return model.TakeStep(model.CreateSuccessorVolume{}, reasons.Recovering, "preparing a volume for "+successor.Name)
+	case successor.State == model.SuccessorHasVolume && successor.Problem != "":
+		return awaitInRecovery(c, successor.Problem)
+	case successor.State == model.SuccessorHasVolume:
 		return model.TakeStep(model.CreateSuccessorPod{Source: source.Name}, reasons.Recovering,
-			"creating Pod "+n.Name+" to restore the data; it serves no clients yet")
-	case n.State == model.SuccessorHasPod:
-		return model.TakeStep(model.RecordSuccessor{}, reasons.Recovering, "recording the Pod and the volume of "+n.Name)
+			"creating Pod "+successor.Name+" to restore the data; it serves no clients yet")
+	case successor.State == model.SuccessorHasPod:
+		return model.TakeStep(model.RecordSuccessor{}, reasons.Recovering, "recording the Pod and the volume of "+successor.Name)
 	}
 	return model.NoDecision()
 }
 
 // awaitSuccessorData connects the successor to its source, and waits for it.
 func awaitSuccessorData(c model.Cluster, source model.DataSource) (model.Decision, bool) {
-	n := c.Recovery.Successor
-	switch needsData := n.State < model.SuccessorRestoring; {
+	successor := c.Recovery.Successor
+	switch needsData := successor.State < model.SuccessorRestoring; {
 	case needsData && source.Sender == model.SenderStarting:
 		return awaitInRecovery(c, "reading "+source.Name+source.Why)
 	case needsData && source.Sender == model.SenderReady:
-		return model.TakeStep(model.ConnectSuccessor{Source: source.Name}, reasons.Recovering, "connecting "+n.Name+" to "+source.Name)
-	case n.State == model.SuccessorVerified, n.State == model.SuccessorFetching && source.InUse && !n.Speculative:
+		return model.TakeStep(model.ConnectSuccessor{Source: source.Name}, reasons.Recovering, "connecting "+successor.Name+" to "+source.Name)
+	case successor.State == model.SuccessorVerified, successor.State == model.SuccessorFetching && source.InUse && !successor.Speculative:
 		return model.NoDecision()
-	case n.Lacks == model.LacksNodeCapacity && c.Recovery.IsInitial:
-		n.Problem += "; free capacity for one more Pod"
-	case n.Lacks == model.LacksNodeCapacity && c.Recovery.Phase == model.RecoveryChecking && !c.InMemory:
-		n.Problem += "; free capacity for one more Pod, or pause the members first with " + c.Command("recover", "--yes --force")
+	case successor.Lacks == model.LacksNodeCapacity && c.Recovery.IsInitial:
+		successor.Problem += "; free capacity for one more Pod"
+	case successor.Lacks == model.LacksNodeCapacity && c.Recovery.Phase == model.RecoveryChecking && !c.InMemory:
+		successor.Problem += "; free capacity for one more Pod, or pause the members first with " + c.Command("recover", "--yes --force")
 	}
 	doing := map[model.SuccessorState]string{
 		model.SuccessorStarting:  "is starting, and will restore",
 		model.SuccessorFetching:  "is fetching",
 		model.SuccessorRestoring: "is restoring",
 	}
-	message := fmt.Sprintf("the new member %s %s %s", n.Name, doing[n.State], describeSource(source))
-	if n.Problem != "" {
-		message += ": " + n.Problem
+	message := fmt.Sprintf("the new member %s %s %s", successor.Name, doing[successor.State], describeSource(source))
+	if successor.Problem != "" {
+		message += ": " + successor.Problem
 	}
 	return awaitInRecovery(c, message)
 }

@@ -112,7 +112,7 @@ func deleteUnusedData(c model.Cluster, u model.UnusedData) (model.Decision, bool
 	case u.Cleanup == model.CleanupDone:
 		return model.TakeStep(model.ForgetData{Volume: u.Volume, Directory: u.Directory}, reasons.CleaningUp,
 			"recording that "+where+" is deleted")
-	case needsCleanup(c, u) && !u.LacksSELinuxLevel && safety.MayDelete(c, u.Name()).Allowed():
+	case needsCleanup(c, u) && !u.LacksSELinuxLevel && safety.MayDeleteData(c, u.Name()).Allowed():
 		return model.TakeStep(model.SweepData{Volume: u.Volume, Directory: u.Directory}, reasons.CleaningUp, "deleting "+where)
 	}
 	return model.NoDecision()
@@ -145,7 +145,7 @@ func ReuseVolumes(c model.Cluster) (model.Decision, bool) {
 	m, ok := c.FirstMember(func(m model.Member) bool {
 		isStranded := slices.Contains(r.ReusedBy, m.Name) && m.LacksCapacity && m.UnreadyFor >= placementTimeout
 		getsNoVolume := m.LacksVolumeQuota || slices.Contains(r.Volumeless, m.Name)
-		return model.IsJoiner(m) && !m.Recorded && (getsNoVolume || isStranded)
+		return model.IsNewMember(m) && !m.Recorded && (getsNoVolume || isStranded)
 	})
 	switch {
 	case !ok || len(lifecycle.ReusableVolumes(c)) == 0 || c.Recovery.IsActive():

@@ -29,8 +29,8 @@ func (inv dataInvariant) check(isBroken bool, name string) model.Refusal {
 	return model.Refusal{}
 }
 
-// MayDelete decides whether a volume that no member uses may be deleted, or a directory on one.
-func MayDelete(c model.Cluster, name string) model.Refusal {
+// MayDeleteData decides whether a volume that no member uses may be deleted, or a directory on one.
+func MayDeleteData(c model.Cluster, name string) model.Refusal {
 	return newestCopyStays.check(!servesSoundData(c) && !isSuperseded(c, name), name)
 }
 
@@ -50,7 +50,7 @@ func servesSoundData(c model.Cluster) bool {
 // An earlier inspection does not show that: the volume may have been lost since.
 func isSuperseded(c model.Cluster, name string) bool {
 	r := c.Recovery
-	left, ok := model.FindCopy(r.Prepared, name)
+	left, ok := model.FindSource(r.Prepared, name)
 	if !ok {
 		_, hasData := NewestData(r) // a directory on a shared volume has no record, and takes the space that the next successor needs
 		return hasData && slices.ContainsFunc(r.UnusedDirectories, func(u model.UnusedData) bool { return u.Abandoned && u.Name() == name })
@@ -72,7 +72,7 @@ func mayCopyLeader(c model.Cluster) model.Refusal {
 
 // mayCopy decides whether a new cluster may get its data from the named source.
 func mayCopy(c model.Cluster, name string) model.Refusal {
-	s, ok := model.FindCopy(c.Recovery.Sources, name)
+	s, ok := model.FindSource(c.Recovery.Sources, name)
 	return notWrong.check(!ok || !MayUseSource(c.Recovery, s), name)
 }
 
@@ -95,7 +95,7 @@ func MustReadSource(r model.Recovery, s model.DataSource) bool {
 // newestSource returns the newest of the sources that count and may be used.
 func newestSource(r model.Recovery, counts func(model.DataSource) bool) (newest model.DataSource, ok bool) {
 	isCandidate := func(s model.DataSource) bool {
-		original, hasOriginal := model.FindCopy(r.Sources, s.Original) // it is at least as new, and its WAL shows how new
+		original, hasOriginal := model.FindSource(r.Sources, s.Original) // it is at least as new, and its WAL shows how new
 		return counts(s) && MayUseSource(r, s) && (!hasOriginal || !counts(original))
 	}
 	for _, s := range r.Sources {

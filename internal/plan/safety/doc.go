@@ -11,7 +11,7 @@
 //
 //	evidence.go     which failures mean that a member is lost?
 //	recovery.go     may a recovery stop the members, and which writes may it lose?
-//	MayStartAnother, MayServeClients, MayWithhold, PauseObstacle
+//	MayStartReplacement, MayServeClients, MayWithholdClients, PauseObstacle
 //
 // A check that is named after an invariant, such as quorumToAgree, returns why the invariant is broken, or "" if it holds.
 //

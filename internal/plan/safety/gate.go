@@ -35,7 +35,7 @@ func Check(c model.Cluster, s model.Step, declared model.Interruption) model.Ref
 	case model.DeletesMemberData:
 		return mayDeleteDataOf(c, m)
 	case model.DeletesData:
-		return MayDelete(c, e.Data)
+		return MayDeleteData(c, e.Data)
 	case model.CopiesData:
 		return mayCopy(c, e.Data)
 	default:
@@ -59,7 +59,7 @@ func mayRemoveUnmanaged(c model.Cluster, e model.Effect) model.Refusal {
 		return MayRemove(c, c.UnknownMembers[i].AsMember())
 	}
 	if m, ok := c.External().FindMember(e.Member); ok {
-		return MayRetire(c, m)
+		return MayRemoveExternal(c, m)
 	}
 	return model.Refusal{Invariant: "MemberListKnown", Why: "etcd does not list this member"}
 }

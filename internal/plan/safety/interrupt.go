@@ -21,7 +21,7 @@ var interruptionInvariants = []struct {
 }{
 	{model.Restart, Invariant{"QuorumWithoutIt",
 		"Without the member, a majority of the voters is healthy. One or two voters are exempt, and so is a member that fails to start.",
-		QuorumWithout}},
+		RestartQuorumObstacle}},
 	{model.Restart, Invariant{"VersionAdmits",
 		"The restart does not bring an older minor version than the cluster version of etcd.", versionObstacle}},
 	{model.AnyDefrag, joinInvariant("NoJoin", "no member is defragmented, because an external member may be stopped at any time.",
@@ -49,7 +49,7 @@ var interruptionInvariants = []struct {
 	{model.Comparison, Invariant{"NoRunningDefragmentation",
 		"No member is being defragmented for an EtcdDefrag. This wait ends after 10 minutes.", noRunningDefragmentation}},
 	{model.HandOver, Invariant{"SuccessorProven",
-		"The first new member has a node and a volume, etcd accepts its settings, and it reaches the data.", SuccessorProven}},
+		"The first new member has a node and a volume, etcd accepts its settings, and it reaches the data.", SuccessorObstacle}},
 }
 
 // MayInterrupt decides whether m may be interrupted now, for the operator and for the plugin. A Comparison concerns all voters, and
@@ -107,9 +107,9 @@ func returningVoter(c model.Cluster, except string) (model.Member, bool) {
 	})
 }
 
-// QuorumWithout returns a message if too few voters would serve while m restarts, and otherwise an empty string. Clusters of one or two
-// voters are exempt: they need all voters for a majority, so a restart always interrupts them.
-func QuorumWithout(c model.Cluster, m model.Member) string {
+// RestartQuorumObstacle returns a message if too few voters would serve while m restarts, and otherwise an empty string. Clusters of one or
+// two voters are exempt: they need all voters for a majority, so a restart always interrupts them.
+func RestartQuorumObstacle(c model.Cluster, m model.Member) string {
 	isReliable := func(o model.Member) bool { // a stuck member serves a read now and then
 		return model.IsServing(o) && o.Stuck == "" && !o.Container.EndsSoon()
 	}
@@ -176,7 +176,9 @@ func noRestartDue(c model.Cluster, _ model.Member) string {
 }
 
 func membershipSettled(c model.Cluster, _ model.Member) string {
-	return c.DescribeFirst("is joining or leaving", func(o model.Member) bool { return model.IsJoiner(o) || o.Removal == model.RemovalWanted })
+	return c.DescribeFirst("is joining or leaving", func(o model.Member) bool {
+		return model.IsNewMember(o) || o.Removal == model.RemovalWanted
+	})
 }
 
 func noSnapshot(c model.Cluster, _ model.Member) string {
@@ -251,8 +253,8 @@ func HasWrongTemplate(c model.Cluster, m model.Member) bool {
 	return (m.PodRefusedFor > 0 || (model.IsPodRecreationDue(m) && !c.Rollout.IsUntested)) && versionObstacle(c, m) == ""
 }
 
-// SuccessorProven says why the members of a previous cluster must not stop for the first new member yet, or returns "".
-func SuccessorProven(c model.Cluster, _ model.Member) string {
+// SuccessorObstacle says why the members of a previous cluster must not stop for the first new member yet, or returns "".
+func SuccessorObstacle(c model.Cluster, _ model.Member) string {
 	n := c.Recovery.Successor
 	hasUnusableSource := slices.ContainsFunc(c.Recovery.Sources, func(s model.DataSource) bool {
 		return MustReadSource(c.Recovery, s) && (s.State == model.Unreadable || (s.InUse && s.State != model.Read))
@@ -271,8 +273,8 @@ func MayHashAtOnce(bytesInUse int64) model.Refusal {
 	return model.Refusal{Invariant: "SmallDatabase", Why: fmt.Sprintf("the database is larger than %d MiB", MaxQuickReadBytes>>20)}
 }
 
-// MayWithhold reports whether a majority of the voters would still serve clients without m.
-func MayWithhold(c model.Cluster, m model.Member) bool {
+// MayWithholdClients reports whether a majority of the voters would still serve clients without m.
+func MayWithholdClients(c model.Cluster, m model.Member) bool {
 	others := c.Count(func(o model.Member) bool { return o.Name != m.Name && model.TakesClients(o) })
 	return others >= quorum.Size(c.Voters())
 }

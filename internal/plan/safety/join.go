@@ -33,7 +33,7 @@ var compatibilityInvariants = []Invariant{
 	joinInvariant("SamePeerScheme",
 		"the member uses peer TLS if and only if the external members do. With a connection in only one direction, "+
 			"it would seem healthy until it needs a snapshot.", samePeerScheme),
-	joinInvariant("NoAlarm", "etcd has raised no alarm.", NoAlarm),
+	joinInvariant("NoAlarm", "etcd has raised no alarm.", AlarmObstacle),
 	joinInvariant(InvariantAddresses, "each external member is a Pod in the namespace of the cluster, or an administrator allows its address.",
 		func(c model.Cluster, _ model.Member) string { return c.Join.ForbiddenReason }),
 }
@@ -49,14 +49,14 @@ var stageOwnInvariants = []Invariant{
 
 // stopInvariants have to hold before users may stop an external member.
 var stopInvariants = append(slices.Clone(stageOwnInvariants), []Invariant{
-	{"OursAreWhole", "All desired members are healthy and recorded voters, and the client Service exists.", OursAreWhole},
+	{"OursAreWhole", "All desired members are healthy and recorded voters, and the client Service exists.", ManagedMembersObstacle},
 	{"OursLead", "A managed member is the leader, so that the stop causes no election.", oursLead},
-	{"OneAtATime", "All other members of etcd are healthy.", OthersAreHealthy},
-	{"NoAlarm", "etcd has raised no alarm.", NoAlarm},
+	{"OneAtATime", "All other members of etcd are healthy.", ExternalMembersObstacle},
+	{"NoAlarm", "etcd has raised no alarm.", AlarmObstacle},
 }...)
 
-// retirementInvariants have to hold before an external member is removed.
-var retirementInvariants = append(slices.Clone(stageOwnInvariants), []Invariant{
+// externalRemovalInvariants have to hold before an external member is removed.
+var externalRemovalInvariants = append(slices.Clone(stageOwnInvariants), []Invariant{
 	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
 	{"HasStopped", "Neither the operator nor the leader can reach it. If a running member is removed, " +
 		"its start script may erase its data and add it again.", checkStopped},
@@ -67,14 +67,14 @@ func CheckCompatibility(c model.Cluster) model.Refusal {
 	return checkInvariants(compatibilityInvariants, c, model.Member{})
 }
 
-// MayStop decides whether users may stop the external member m now.
-func MayStop(c model.Cluster, m model.Member) model.Refusal {
+// MayStopExternal decides whether users may stop the external member m now.
+func MayStopExternal(c model.Cluster, m model.Member) model.Refusal {
 	return checkInvariants(stopInvariants, c, m)
 }
 
-// MayRetire decides whether the external member m may be removed from etcd now.
-func MayRetire(c model.Cluster, m model.Member) model.Refusal {
-	return checkInvariants(retirementInvariants, c, m)
+// MayRemoveExternal decides whether the external member m may be removed from etcd now.
+func MayRemoveExternal(c model.Cluster, m model.Member) model.Refusal {
+	return checkInvariants(externalRemovalInvariants, c, m)
 }
 
 // MayTakeLeadership decides whether a managed member may take leadership from the external ones.
@@ -123,8 +123,8 @@ func samePeerScheme(c model.Cluster, _ model.Member) string {
 	return ""
 }
 
-// NoAlarm says what to do about an alarm during a join, or returns "" if there is none.
-func NoAlarm(c model.Cluster, _ model.Member) string {
+// AlarmObstacle says what to do about an alarm during a join, or returns "" if there is none.
+func AlarmObstacle(c model.Cluster, _ model.Member) string {
 	if len(c.Alarms) == 0 {
 		return ""
 	}
@@ -175,8 +175,8 @@ func outsideCanServe(c model.Cluster, m model.Member) string {
 	return fmt.Sprintf("%d of %d external voters are healthy; a quorum without the managed members needs %d", healthy, n, quorum.Size(n))
 }
 
-// OursAreWhole says what the managed members lack to serve without the external ones, or returns "".
-func OursAreWhole(c model.Cluster, _ model.Member) string {
+// ManagedMembersObstacle says what the managed members lack to serve without the external ones, or returns "".
+func ManagedMembersObstacle(c model.Cluster, _ model.Member) string {
 	switch n := c.Count(IsDurableVoter); {
 	case n != c.Want || c.CountPresent() != c.Want:
 		return fmt.Sprintf("%d of %d managed members are serving; %d are required", n, c.CountPresent(), c.Want)
@@ -193,8 +193,8 @@ func oursLead(c model.Cluster, _ model.Member) string {
 	return ""
 }
 
-// OthersAreHealthy names an unknown member, or an external voter other than m that is not healthy. Otherwise it returns "".
-func OthersAreHealthy(c model.Cluster, m model.Member) string {
+// ExternalMembersObstacle names an unknown member, or an external voter other than m that is not healthy. Otherwise it returns "".
+func ExternalMembersObstacle(c model.Cluster, m model.Member) string {
 	if len(c.UnknownMembers) > 0 {
 		return "etcd lists an unknown member"
 	}

@@ -36,8 +36,8 @@ func MayPromote(c model.Cluster, m model.Member) model.Refusal {
 	return checkInvariants(promotionInvariants, c, m)
 }
 
-// MayStartAnother decides whether one more replacement may start, considering the failures of the last hour.
-func MayStartAnother(c model.Cluster, m model.Member) model.Refusal {
+// MayStartReplacement decides whether one more replacement may start, considering the failures of the last hour.
+func MayStartReplacement(c model.Cluster, m model.Member) model.Refusal {
 	return checkInvariants(replacementInvariants, c, m)
 }
 
@@ -114,7 +114,7 @@ var promotionInvariants = []Invariant{
 		"QuorumWithoutLearner",
 		"While a voter is unhealthy, the healthy ones are a majority of the larger cluster by themselves. This is needed because etcd " +
 			"would promote even a learner that has just died.",
-		QuorumWithoutLearner,
+		PromotionQuorumObstacle,
 	},
 	joinInvariant("StageAllows", "the stage is Vote or Own.", stageIsOneOf(model.JoinVote, model.JoinOwn)),
 }
@@ -277,8 +277,8 @@ func quorumAfterPromotion(c model.Cluster, _ model.Member) string {
 	return ""
 }
 
-// QuorumWithoutLearner says why the healthy voters would be no majority after a promotion, or returns "".
-func QuorumWithoutLearner(c model.Cluster, _ model.Member) string {
+// PromotionQuorumObstacle says why the healthy voters would be no majority after a promotion, or returns "".
+func PromotionQuorumObstacle(c model.Cluster, _ model.Member) string {
 	if n, healthy := c.Voters(), c.HealthyVoters(); healthy < n && healthy < quorum.Size(n+1) {
 		return fmt.Sprintf("%d of %d voters are healthy, and with one more a quorum would need %d", healthy, n, quorum.Size(n+1))
 	}

@@ -40,7 +40,7 @@ func IsWithinLossBound(r model.Recovery, agreed model.LossBound, s model.DataSou
 		return complete
 	}
 	// s is the newest source. So if the confirmed source was read too, s is at least as new.
-	confirmed, _ := model.FindCopy(r.Sources, agreed.Name)
+	confirmed, _ := model.FindSource(r.Sources, agreed.Name)
 	isNewer := confirmed.State == model.Read && !confirmed.IsSilent() && MayUseSource(r, confirmed)
 	isLater := !agreed.CurrentAt.IsZero() && !s.CurrentAt.Before(agreed.CurrentAt)
 	return agreed.Name == "" || agreed.Name == s.Name || isNewer || isLater

@@ -108,7 +108,7 @@ var invariantLists = map[string][]Invariant{
 	"To remove a member":              removalInvariants,
 	"To replace a member":             replacementInvariants,
 	"To let an external member stop":  stopInvariants,
-	"To remove an external member":    retirementInvariants,
+	"To remove an external member":    externalRemovalInvariants,
 }
 
 // TestInvariantPagesAreUpToDate compares two pages of docs/reference with the text that this file generates from the tables of invariants

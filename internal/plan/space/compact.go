@@ -24,7 +24,7 @@ const (
 )
 
 // isCompactionDue reports whether a compaction must be scheduled, or the free space recomputed.
-func isCompactionDue(h model.History) bool {
+func isCompactionDue(h model.KeyHistory) bool {
 	return h.PlannedRevision == 0 || (h.Compacted && (h.Since >= recountInterval || h.Revision > h.PlannedRevision))
 }
 
@@ -33,7 +33,7 @@ func isCompactionDue(h model.History) bool {
 func CompactHistory(c model.Cluster) (model.Decision, bool) {
 	h := c.History
 	full := c.MembersThat(model.IsFull)
-	lacksFreeSpace := func(m model.Member) bool { return !model.HasFreeSpace(c, m) }
+	lacksFreeSpace := func(m model.Member) bool { return !model.DefragmentationWouldHelp(c, m) }
 	if len(c.Alarms) == 0 || model.IsCorrupt(c) || !c.HasMemberList || h.Revision == 0 || !slices.ContainsFunc(full, lacksFreeSpace) {
 		return model.NoDecision()
 	}
@@ -55,7 +55,7 @@ func CompactHistory(c model.Cluster) (model.Decision, bool) {
 // rewrites a peer URL in the member list with its current value.
 func countFreeSpace(c model.Cluster, full []model.Member) (model.Decision, bool) {
 	timeout := firstCount
-	if slices.ContainsFunc(full, func(m model.Member) bool { return model.HasFreeSpace(c, m) }) {
+	if slices.ContainsFunc(full, func(m model.Member) bool { return model.DefragmentationWouldHelp(c, m) }) {
 		timeout = lifecycle.CountingTimeout
 	}
 	// UpdatePeerURL can write only a single URL.

@@ -64,7 +64,9 @@ func willOutgrow(c model.Cluster, quota int64) bool {
 
 // hasMark reports whether a mark is set. A planned compaction without UsedAtMark is not a mark: it was planned for a NOSPACE alarm, or the
 // installed CRD lacks the field.
-func hasMark(h model.History) bool { return h.PlannedRevision > 0 && !h.Compacted && h.UsedAtMark > 0 }
+func hasMark(h model.KeyHistory) bool {
+	return h.PlannedRevision > 0 && !h.Compacted && h.UsedAtMark > 0
+}
 
 // NextMark decides whether to set, keep or drop the mark. This is not a Step, so that the cluster stays ready. During an alarm,
 // CompactHistory decides.
@@ -90,20 +92,20 @@ func NextMark(c model.Cluster) MarkChange {
 
 // hasOutgrownMark reports whether a compaction is due by size: usage has reached compactShare, and has grown by at least a fifth of the
 // space that was free at the mark.
-func hasOutgrownMark(h model.History, u model.DatabaseUse) bool {
+func hasOutgrownMark(h model.KeyHistory, u model.DatabaseUse) bool {
 	leastGrowth := max((u.Quota-h.UsedAtMark)/5, u.Share(1))
 	return u.Used >= max(u.Share(compactShare), h.UsedAtMark+leastGrowth)
 }
 
 // isMarkUseless reports whether the mark has to move on, because there is nothing to free before it.
-func isMarkUseless(h model.History, u model.DatabaseUse) bool {
+func isMarkUseless(h model.KeyHistory, u model.DatabaseUse) bool {
 	hasShrunk := u.Used < h.UsedAtMark-u.Share(noticedShare) // by a compaction, which a client might have requested
 	hasOnlyNewKeys := h.PlannedRevision <= h.NewKeysUpTo && u.Used < u.Share(lastShare)
 	return hasShrunk || ((h.PlannedRevision <= h.CompactRevision || hasOnlyNewKeys) && hasOutgrownMark(h, u))
 }
 
 // canCompactionWait reports whether clients may still need the revisions before the mark, and the database has space for them.
-func canCompactionWait(h model.History, u model.DatabaseUse) bool {
+func canCompactionWait(h model.KeyHistory, u model.DatabaseUse) bool {
 	growth := max(h.Growth, (u.Used-h.UsedAtMark)/max(int64(h.Since.Seconds()), 1))
 	usedAfter := func(d time.Duration) int64 { return u.Used + growth*int64(d.Seconds()) }
 	switch {
@@ -135,4 +137,4 @@ func CompactEarly(c model.Cluster) (model.Decision, bool) {
 }
 
 // RecheckAfter returns when to check the database size again: the newer the mark, the sooner. No watch event reports growth.
-func RecheckAfter(h model.History) time.Duration { return max(h.Since/4, progress.RetryDelay) }
+func RecheckAfter(h model.KeyHistory) time.Duration { return max(h.Since/4, progress.RetryDelay) }

@@ -92,7 +92,7 @@ func adviseOnFull(c model.Cluster, m model.Member) string {
 	case c.Space.Volume > 0 && model.SpaceForDefrag(c, m) < 1<<20:
 		return "; its volume has no space for a defragmentation, so removing data is not enough: raise spec.storage.size, " +
 			"and options.quotaBackendBytes if it is set"
-	case !model.HasFreeSpace(c, m):
+	case !model.DefragmentationWouldHelp(c, m):
 		return "; " + d.Advice() + goal
 	}
 	return free + "; its volume has no space for the copy that a defragmentation makes: raise spec.storage.size, or " + d.shrink() + goal

@@ -66,7 +66,7 @@ func joinReason(c model.Cluster) string {
 	case c.Want > c.Count(model.IsStaying):
 		return fmt.Sprintf("the spec requests %d members, the cluster has %d, and no member can join during a downgrade",
 			c.Want, c.Count(model.IsStaying))
-	case c.Count(model.IsJoiner) > 0:
+	case c.Count(model.IsNewMember) > 0:
 		return "a member is joining, which is impossible during a downgrade"
 	}
 	return ""

@@ -19,9 +19,9 @@ const filler = "filler"
 
 // LimitVolume limits the size of a volume's folder on one node for Pods that start afterwards, because local volumes have no
 // limit of their own. The folder's content is copied. FreeVolume removes the limit.
-func (b *Bed) LimitVolume(ctx context.Context, node, dir string, bytes int64) error {
+func (b *Bed) LimitVolume(ctx context.Context, node, dir string, size int64) error {
 	return b.OnNode(ctx, node, `mkdir /run/limited && mount -t tmpfs -o size="$2" tmpfs /run/limited && cp -a "$1"/. /run/limited &&
-		mount --bind /run/limited "$1" && umount /run/limited && rmdir /run/limited`, dir, fmt.Sprint(bytes))
+		mount --bind /run/limited "$1" && umount /run/limited && rmdir /run/limited`, dir, fmt.Sprint(size))
 }
 
 // FillVolume uses up the free space of a limited volume.

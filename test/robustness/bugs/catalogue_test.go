@@ -136,7 +136,7 @@ var bugs = []bug{
 		name:   "two-at-once",
 		breaks: "A second voter is replaced before the replacement of the first one has joined.",
 		edits: []edit{{planner + "lifecycle/member_replace.go",
-			"awaitsJoiner := m.Role == model.Voter && joining", "awaitsJoiner := m.Role == model.Voter && joining && false"}},
+			"awaitsNewMember := m.Role == model.Voter && joining", "awaitsNewMember := m.Role == model.Voter && joining && false"}},
 		suite: scripted, caughtBy: "internal/plan: scenarios",
 		message: `(?m)^\s*--- FAIL: .*`,
 	},

@@ -42,11 +42,11 @@ Without --yes, the command says what it would delete, and fails.`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: CompleteSnapshot(s),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			kube, o, err := readSnapshot(cmd.Context(), s, args[0])
+			api, o, err := readSnapshot(cmd.Context(), s, args[0])
 			if err != nil {
 				return err
 			}
-			d.kube = kube
+			d.kube = api
 			return d.run(cmd.Context(), o)
 		},
 	}

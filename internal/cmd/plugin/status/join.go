@@ -90,11 +90,11 @@ func (j *Join) text(p ui.Page) string {
 	if j == nil {
 		return ""
 	}
-	progress := "moving to stage "
+	verb := "moving to stage "
 	if j.Reached {
-		progress = "in stage "
+		verb = "in stage "
 	}
-	text := p.Field("Join", progress+j.Stage, ui.Yellow)
+	text := p.Field("Join", verb+j.Stage, ui.Yellow)
 	for _, m := range j.External {
 		state, paint := "healthy", ui.Plain
 		switch {

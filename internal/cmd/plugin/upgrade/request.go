@@ -124,9 +124,9 @@ var invalidValuePrefix = regexp.MustCompile(`^Invalid value: ("[^"]*": )?`)
 
 // ruleMessages returns the messages of the API's validation rules.
 func ruleMessages(err error) (all []string) {
-	var status apierrors.APIStatus
-	if errors.As(err, &status) && status.Status().Details != nil {
-		for _, c := range status.Status().Details.Causes {
+	var refusal apierrors.APIStatus
+	if errors.As(err, &refusal) && refusal.Status().Details != nil {
+		for _, c := range refusal.Status().Details.Causes {
 			all = append(all, invalidValuePrefix.ReplaceAllString(c.Message, ""))
 		}
 	}
