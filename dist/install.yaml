@@ -773,8 +773,8 @@ spec:
               bootstrap:
                 description: 'Bootstrap defines the initial data of the cluster, for
                   example from a snapshot. It cannot be added or changed later, unless
-                  it has restore.orEmpty, or the cluster waits for a decision about
-                  its data. A standby can change restore.source, and restore.until
+                  it has restore.orEmpty, or the cluster waits for you to choose its
+                  initial data. A standby can change restore.source, and restore.until
                   while it has no data. Remove a snapshot from it once the cluster
                   has bootstrapped: otherwise, deleting and recreating the EtcdCluster
                   restores the old data again.'
@@ -784,9 +784,10 @@ spec:
                     properties:
                       orEmpty:
                         description: OrEmpty starts the cluster empty if the object
-                          store confirms that the prefix is empty. The same manifest
-                          then works for the first deployment and for disaster recovery.
-                          It can be added to a running cluster.
+                          store confirms that nothing is stored under the prefix in
+                          source. The same manifest then works for the first deployment
+                          and for disaster recovery. It can be added to a running
+                          cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
@@ -1034,9 +1035,9 @@ spec:
                             description: S3 is a location in an S3-compatible store.
                             properties:
                               bucket:
-                                description: Bucket is the name of an existing bucket.
-                                  In s3://etcd/prod or etcd/prod, the part after the
-                                  name goes before Key.
+                                description: 'Bucket is the name of an existing bucket.
+                                  It may include a path, as in etcd/prod or s3://etcd/prod:
+                                  prod/ is then put before key.'
                                 maxLength: 63
                                 minLength: 3
                                 type: string
@@ -1366,8 +1367,9 @@ spec:
               deletionProtection:
                 description: DeletionProtection makes the operator's admission policy
                   reject the deletion of this EtcdCluster. Without that policy, the
-                  volumes outlive a deletion, and a new cluster with this field waits
-                  for a decision instead of starting empty beside them.
+                  volumes outlive a deletion, and a new cluster with this field and
+                  the same name waits for you to choose its initial data, instead
+                  of starting empty.
                 type: boolean
               env:
                 description: Env are further environment variables of etcd, such as
@@ -1935,8 +1937,8 @@ spec:
                   heartbeatIntervalMilliseconds:
                     description: HeartbeatIntervalMilliseconds is how often the leader
                       sends heartbeats to the other members, in milliseconds. etcd
-                      advises about one round trip between members; three avoid the
-                      warning SlowNetwork. Default 100.
+                      advises about the round-trip time between members; three times
+                      that avoids the warning SlowNetwork. Default 100.
                     format: int32
                     maximum: 10000
                     minimum: 10
@@ -2009,8 +2011,9 @@ spec:
                   snapshotCount:
                     description: SnapshotCount is the number of committed transactions
                       after which etcd writes a snapshot to disk, and truncates its
-                      Raft log. Unset means 100 to 10000, so that the WAL fits the
-                      volume even with the largest requests.
+                      Raft log. If it is unset, the operator chooses between 100 and
+                      10000, so that the WAL fits the volume even with the largest
+                      requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -2105,8 +2108,8 @@ spec:
                   writes this field.'
                 properties:
                   cancel:
-                    description: Cancel cancels the request with this token, like
-                      its removal.
+                    description: Cancel cancels the recovery with this token, as removing
+                      spec.recovery does.
                     type: boolean
                   force:
                     description: Force recovers a cluster even if enough members could
@@ -2358,9 +2361,9 @@ spec:
                         description: S3 is a location in an S3-compatible store.
                         properties:
                           bucket:
-                            description: Bucket is the name of an existing bucket.
-                              In s3://etcd/prod or etcd/prod, the part after the name
-                              goes before Key.
+                            description: 'Bucket is the name of an existing bucket.
+                              It may include a path, as in etcd/prod or s3://etcd/prod:
+                              prod/ is then put before key.'
                             maxLength: 63
                             minLength: 3
                             type: string
@@ -2501,7 +2504,7 @@ spec:
                     description: |-
                       Token permits one recovery of one cluster, so that an old manifest never starts another one.
 
-                      After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
+                      After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is restore-<uid>-<number>, with the UID of the EtcdCluster and a higher number than in the last token, such as the seconds since 1970.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
@@ -3577,9 +3580,9 @@ spec:
               it.
             properties:
               ancestors:
-                description: 'Ancestors are the points at which the timeline in restoredFrom
-                  and its predecessors branched off, newest first. Internal: the operator''s
-                  record, not an API.'
+                description: 'Ancestors are the points of earlier timelines from which
+                  the one in restoredFrom was restored, directly or indirectly, newest
+                  first. Internal: the operator''s record, not an API.'
                 items:
                   description: ArchivePoint is a point in an archive that can be restored.
                   properties:
@@ -3593,7 +3596,7 @@ spec:
                       type: string
                     timeline:
                       description: Timeline is the ID of the etcd cluster that had
-                        this revision.
+                        this revision. Each recovery or restore starts a new timeline.
                       type: string
                   required:
                   - revision
@@ -3616,9 +3619,9 @@ spec:
                       type: string
                     description: 'Held lists the users, roles and passwords for which
                       a promoted standby keeps the primary''s state although spec.auth
-                      differs. Each value identifies the entry''s declaration at the
-                      promotion. The operator reconciles the entry once that declaration
-                      changes. Internal: the operator''s record, not an API.'
+                      differs. Each value identifies what spec.auth declared for the
+                      entry at the promotion. Once that changes, spec.auth applies
+                      to the entry. Internal: the operator''s record, not an API.'
                     type: object
                   keptOn:
                     description: KeptOn is true if the operator has enabled authentication
@@ -3723,8 +3726,9 @@ spec:
                       InPlace or NextPod.'
                     type: string
                   policyHash:
-                    description: 'PolicyHash identifies the spec of the autoscaler
-                      at that time. Internal: the operator''s record, not an API.'
+                    description: 'PolicyHash is a hash of the autoscaler''s spec when
+                      a recommendation was last applied or rolled back. Internal:
+                      the operator''s record, not an API.'
                     type: string
                   previous:
                     description: Previous is the recommendation that members return
@@ -3745,9 +3749,9 @@ spec:
                         type: boolean
                     type: object
                   resourcesHash:
-                    description: 'ResourcesHash identifies spec.resources at that
-                      time. It is unset once they have changed. Internal: the operator''s
-                      record, not an API.'
+                    description: 'ResourcesHash is a hash of spec.resources at the
+                      same time as policyHash. It is unset once spec.resources has
+                      changed. Internal: the operator''s record, not an API.'
                     type: string
                   time:
                     description: Time is when the operator last applied or rolled
@@ -3761,13 +3765,14 @@ spec:
                 properties:
                   archivePeriodSeconds:
                     description: ArchivePeriodSeconds is set while an archive keeps
-                      up with the cluster. The newest point is then about so old.
+                      up with the cluster. It is about the age of the newest point
+                      that can be restored.
                     format: int64
                     type: integer
                   promisedSeconds:
-                    description: PromisedSeconds is how old the newest point may get
-                      according to the strictest schedule, even if that is suspended.
-                      It stays after the last schedule is deleted.
+                    description: 'PromisedSeconds is the RPO of the strictest EtcdSnapshotSchedule,
+                      even a suspended one: how old the newest restorable point may
+                      get. It stays after the last schedule is deleted.'
                     format: int64
                     type: integer
                   restorableUntil:
@@ -3930,8 +3935,8 @@ spec:
                     description: Message describes the result.
                     type: string
                   revision:
-                    description: Revision at which the data, or its last page, was
-                      compared.
+                    description: Revision at which the data was compared. If it was
+                      compared in several key ranges, it is that of the last range.
                     format: int64
                     type: integer
                   snapshotsReceived:
@@ -3982,8 +3987,9 @@ spec:
                     type: string
                   type: array
                 description: CopiedFrom maps the ID of a member to the IDs of those
-                  whose database it may have copied. They count as one vote in comparisons,
-                  until a comparison ends with Agreed.
+                  whose database it may have copied. When the members' data is compared,
+                  a copy and its source count as one vote, until consistency.verdict
+                  is Agreed.
                 type: object
               corruptSince:
                 description: 'CorruptSince is when the operator first saw etcd''s
@@ -4004,7 +4010,7 @@ spec:
                 description: DefaultNetworkPolicy is true if the cluster admits only
                   its own namespace whenever clients need neither a certificate nor
                   a password. It is set at the bootstrap. Clusters that were taken
-                  over or have joined lack it, and a stored one may.
+                  over or have joined lack it, and so may those of an earlier release.
                 type: boolean
               externalEndpoints:
                 description: ExternalEndpoints are the addresses and ports at which
@@ -4023,9 +4029,10 @@ spec:
                     properties:
                       orEmpty:
                         description: OrEmpty starts the cluster empty if the object
-                          store confirms that the prefix is empty. The same manifest
-                          then works for the first deployment and for disaster recovery.
-                          It can be added to a running cluster.
+                          store confirms that nothing is stored under the prefix in
+                          source. The same manifest then works for the first deployment
+                          and for disaster recovery. It can be added to a running
+                          cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
@@ -4205,9 +4212,9 @@ spec:
                             description: S3 is a location in an S3-compatible store.
                             properties:
                               bucket:
-                                description: Bucket is the name of an existing bucket.
-                                  In s3://etcd/prod or etcd/prod, the part after the
-                                  name goes before Key.
+                                description: 'Bucket is the name of an existing bucket.
+                                  It may include a path, as in etcd/prod or s3://etcd/prod:
+                                  prod/ is then put before key.'
                                 maxLength: 63
                                 minLength: 3
                                 type: string
@@ -4390,8 +4397,8 @@ spec:
                 x-kubernetes-int-or-string: true
               heldUp:
                 description: HeldUp is true while a change is blocked on a node, a
-                  disk, a quota or manual action. Its concurrency slot is released
-                  meanwhile.
+                  disk, a quota or manual action. Meanwhile, it does not count towards
+                  the operator's limits on concurrent rollouts and replacements.
                 type: boolean
               highestRevision:
                 description: 'HighestRevision is an upper bound of the cluster''s
@@ -4413,8 +4420,8 @@ spec:
                       format: date-time
                       type: string
                     id:
-                      description: ID tells the entries of a kind apart, as the name
-                        of a replaced member does.
+                      description: ID distinguishes entries of the same kind. For
+                        a Replacement, it is the name of the replaced member.
                       type: string
                     kind:
                       description: Kind is Outage, QuorumGone, Replacement, Rollout,
@@ -4444,8 +4451,8 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               image:
-                description: Image is the last known good etcd image, once the operator's
-                  etcdImages has listed the version.
+                description: Image is the last known good etcd image. It is set once
+                  the value etcdImages of the operator's chart has listed the version.
                 type: string
               initialMembers:
                 description: 'InitialMembers are the names of the members that bootstrap
@@ -4514,8 +4521,8 @@ spec:
                       the join continues.
                     type: string
                   reached:
-                    description: 'Reached is spec.join.stage while that stage is complete.
-                      Own is final: no external member is left.'
+                    description: 'Reached equals spec.join.stage while that stage
+                      is complete. Own is final: no external member is left.'
                     enum:
                     - Learn
                     - Vote
@@ -4524,7 +4531,8 @@ spec:
                     type: string
                   revision:
                     description: Revision is a revision that the cluster has reached.
-                      A lower one reveals members that restarted without data.
+                      If members later report a lower one, they have restarted without
+                      their data.
                     format: int64
                     type: integer
                 type: object
@@ -4751,8 +4759,8 @@ spec:
                 description: Patches is the state of updateStrategy.patches.
                 properties:
                   deferredUntil:
-                    description: DeferredUntil is set after a rollback in another
-                      cluster.
+                    description: DeferredUntil is the time until which the patch is
+                      postponed, because another cluster has rolled it back.
                     format: date-time
                     type: string
                   failed:
@@ -4762,20 +4770,24 @@ spec:
                     description: Message describes the last run.
                     type: string
                   nextRun:
-                    description: NextRun is in the past while a run waits.
+                    description: NextRun is when the schedule is due next. It is in
+                      the past while a due run waits to start.
                     format: date-time
                     type: string
                   overdue:
-                    description: Overdue is true if a run expired although the cluster
-                      was ready for it.
+                    description: Overdue is true if a run was skipped because it did
+                      not start within an hour, although the cluster was ready for
+                      it.
                     type: boolean
                   rolledBackAt:
-                    description: RolledBackAt is set if it failed on a member.
+                    description: RolledBackAt is when the failed patch was rolled
+                      back. It is set only if the patch failed on a member.
                     format: date-time
                     type: string
                   specVersion:
-                    description: 'SpecVersion is the last spec.version with patches
-                      on. Internal: the operator''s record, not an API.'
+                    description: 'SpecVersion is the last value that spec.version
+                      had while updateStrategy.patches was set. Internal: the operator''s
+                      record, not an API.'
                     type: string
                   startedAt:
                     description: StartedAt is when a run chose the target.
@@ -4785,7 +4797,9 @@ spec:
                     description: Target is the patch being rolled out.
                     type: string
                   version:
-                    description: Version overrides an older patch in spec.version.
+                    description: Version is the etcd version that the schedule has
+                      chosen. It overrides spec.version if that is an older patch
+                      of the same minor version.
                     type: string
                 type: object
               peerTLSByDefault:
@@ -4836,8 +4850,9 @@ spec:
                           be missing.
                         type: boolean
                       group:
-                        description: Group names the members that had the same data,
-                          if that is disputed or wrong.
+                        description: Group names the members that had the same data
+                          as this copy. It is set only if the data is disputed or
+                          wrong.
                         type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
@@ -4855,8 +4870,10 @@ spec:
                         format: int64
                         type: integer
                       trust:
-                        description: Trust says whether the data is known to be right
-                          or wrong. It is unset if the data is unverified.
+                        description: 'Trust is what comparisons with other members
+                          have shown: Trusted, Disputed (no majority), or, for wrong
+                          data, GivenUp, Outvoted or CopyOfWrong. It is unset if the
+                          data is unverified.'
                         type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
@@ -4893,8 +4910,9 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   others:
-                    description: Others are the other copies, and the newest snapshots.
-                      The field problem marks those that cannot be used.
+                    description: Others are the copies besides the one in data, including
+                      the newest snapshots. Those that cannot be used have the field
+                      problem.
                     items:
                       description: RecoveryData is a copy of the data from which the
                         cluster can be re-bootstrapped.
@@ -4909,8 +4927,9 @@ spec:
                             may be missing.
                           type: boolean
                         group:
-                          description: Group names the members that had the same data,
-                            if that is disputed or wrong.
+                          description: Group names the members that had the same data
+                            as this copy. It is set only if the data is disputed or
+                            wrong.
                           type: string
                         kind:
                           description: Kind is Volume, Snapshot, Archive or Member.
@@ -4928,8 +4947,10 @@ spec:
                           format: int64
                           type: integer
                         trust:
-                          description: Trust says whether the data is known to be
-                            right or wrong. It is unset if the data is unverified.
+                          description: 'Trust is what comparisons with other members
+                            have shown: Trusted, Disputed (no majority), or, for wrong
+                            data, GivenUp, Outvoted or CopyOfWrong. It is unset if
+                            the data is unverified.'
                           type: string
                         writtenAt:
                           description: WrittenAt is when the copy last had every acknowledged
@@ -4966,14 +4987,14 @@ spec:
                         - Failed
                         type: string
                       successor:
-                        description: 'Successor is the first new member. A request
-                          moves it to status.recovery. Internal: the operator''s record,
-                          not an API.'
+                        description: 'Successor is the first new member. It moves
+                          to status.recovery when a recovery is requested. Internal:
+                          the operator''s record, not an API.'
                         properties:
                           beside:
-                            description: Beside is the PVC that the member shares
-                              with the previous data. It is unset if the member has
-                              its own PVC.
+                            description: Beside names the PVC of a previous member
+                              on which this member gets a directory, next to the previous
+                              data. It is unset if the member has its own PVC.
                             type: string
                           grant:
                             description: Grant permits the first start of etcd, in
@@ -5056,8 +5077,9 @@ spec:
                           be missing.
                         type: boolean
                       group:
-                        description: Group names the members that had the same data,
-                          if that is disputed or wrong.
+                        description: Group names the members that had the same data
+                          as this copy. It is set only if the data is disputed or
+                          wrong.
                         type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
@@ -5075,8 +5097,10 @@ spec:
                         format: int64
                         type: integer
                       trust:
-                        description: Trust says whether the data is known to be right
-                          or wrong. It is unset if the data is unverified.
+                        description: 'Trust is what comparisons with other members
+                          have shown: Trusted, Disputed (no majority), or, for wrong
+                          data, GivenUp, Outvoted or CopyOfWrong. It is unset if the
+                          data is unverified.'
                         type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
@@ -5092,9 +5116,8 @@ spec:
                     format: date-time
                     type: string
                   followsSpec:
-                    description: 'FollowsSpec is true for a request from spec.recovery:
-                      removing that field cancels it. The operator does not read this
-                      record. Internal: the operator''s record, not an API.'
+                    description: 'FollowsSpec is unused. A stored status may have
+                      it. Internal: the operator''s record, not an API.'
                     type: boolean
                   leaderVolume:
                     description: LeaderVolume is the PersistentVolumeClaim of the
@@ -5127,8 +5150,9 @@ spec:
                           be missing.
                         type: boolean
                       group:
-                        description: Group names the members that had the same data,
-                          if that is disputed or wrong.
+                        description: Group names the members that had the same data
+                          as this copy. It is set only if the data is disputed or
+                          wrong.
                         type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
@@ -5146,8 +5170,10 @@ spec:
                         format: int64
                         type: integer
                       trust:
-                        description: Trust says whether the data is known to be right
-                          or wrong. It is unset if the data is unverified.
+                        description: 'Trust is what comparisons with other members
+                          have shown: Trusted, Disputed (no majority), or, for wrong
+                          data, GivenUp, Outvoted or CopyOfWrong. It is unset if the
+                          data is unverified.'
                         type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
@@ -5638,9 +5664,9 @@ spec:
                       operator''s record, not an API.'
                     properties:
                       beside:
-                        description: Beside is the PVC that the member shares with
-                          the previous data. It is unset if the member has its own
-                          PVC.
+                        description: Beside names the PVC of a previous member on
+                          which this member gets a directory, next to the previous
+                          data. It is unset if the member has its own PVC.
                         type: string
                       grant:
                         description: Grant permits the first start of etcd, in one
@@ -5786,15 +5812,18 @@ spec:
                   type: object
                 type: array
               requests:
-                description: 'Requests are what annotations have asked for. Internal:
-                  the operator''s record, not an API.'
+                description: 'Requests keeps the annotations restartedAt, skip-patches
+                  and allow-downgrade in force if they are removed. Internal: the
+                  operator''s record, not an API.'
                 properties:
                   downgrade:
-                    description: Downgrade is the minor version that members may go
-                      back to, until the spec asks for another one.
+                    description: Downgrade is the minor version, such as 3.6, that
+                      allow-downgrade has allowed. It is cleared when the spec asks
+                      for another one.
                     type: string
                   restartedAt:
-                    description: RestartedAt is a restart that is not finished.
+                    description: RestartedAt is the value of the annotation kubectl.kubernetes.io/restartedAt,
+                      until all members have restarted for it. It can be any string.
                     type: string
                   skippedPatches:
                     description: SkippedPatches is the last value of the annotation
@@ -5804,8 +5833,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   usedConsents:
-                    description: UsedConsents are the values that the annotation allow-downgrade
-                      has had.
+                    description: UsedConsents are the last values of the annotation
+                      allow-downgrade that have allowed a downgrade. They allow no
+                      further one.
                     items:
                       type: string
                     type: array
@@ -5825,7 +5855,7 @@ spec:
                     type: string
                   timeline:
                     description: Timeline is the ID of the etcd cluster that had this
-                      revision.
+                      revision. Each recovery or restore starts a new timeline.
                     type: string
                 required:
                 - revision
@@ -5935,7 +5965,8 @@ spec:
                       own and without data, before any member is restarted.'
                     properties:
                       image:
-                        description: Image is the checked entry of etcdImages.
+                        description: Image is the etcd image that was checked, if
+                          it comes from the value etcdImages of the operator's chart.
                         type: string
                       imageFailed:
                         description: 'ImageFailed is true if the kubelet could not
@@ -6111,7 +6142,8 @@ spec:
               spreadWithNodeAffinity:
                 description: SpreadWithNodeAffinity is true if a node affinity alone
                   does not disable the default spreading of members. It is set when
-                  the cluster is created. A stored cluster may lack it.
+                  the cluster is created. Clusters of an earlier release may lack
+                  it.
                 type: boolean
               standby:
                 description: Standby says how far a standby has followed its archive.
@@ -6124,9 +6156,9 @@ spec:
                     description: Comparison is how the standby differs from its primary.
                     properties:
                       ancestors:
-                        description: 'Ancestors are the points at which the followed
-                          timeline and its predecessors branched off. Internal: the
-                          operator''s record, not an API.'
+                        description: 'Ancestors are the points of earlier timelines
+                          from which that timeline was restored, directly or indirectly.
+                          Internal: the operator''s record, not an API.'
                         items:
                           description: ArchivePoint is a point in an archive that
                             can be restored.
@@ -6143,7 +6175,8 @@ spec:
                               type: string
                             timeline:
                               description: Timeline is the ID of the etcd cluster
-                                that had this revision.
+                                that had this revision. Each recovery or restore starts
+                                a new timeline.
                               type: string
                           required:
                           - revision
@@ -6164,10 +6197,11 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       newer:
-                        description: Newer are the ends of other timelines in the
-                          archive, with later writes that the standby lacks. Once
-                          spec.standby is removed, timelines in the EtcdSnapshots
-                          of this cluster count too.
+                        description: Newer has the last point of each timeline (etcd
+                          cluster ID) that is newer than the one the standby follows,
+                          as after a restore of the primary. The standby lacks their
+                          writes. They are found in the archive and, once spec.standby
+                          is removed, also in the EtcdSnapshots of this cluster.
                         items:
                           description: ArchivePoint is a point in an archive that
                             can be restored.
@@ -6184,7 +6218,8 @@ spec:
                               type: string
                             timeline:
                               description: Timeline is the ID of the etcd cluster
-                                that had this revision.
+                                that had this revision. Each recovery or restore starts
+                                a new timeline.
                               type: string
                           required:
                           - revision
@@ -6197,8 +6232,9 @@ spec:
                           not serve the primary's clients, and how to fix that.
                         type: string
                       since:
-                        description: 'Since is when the followed timeline began. Internal:
-                          the operator''s record, not an API.'
+                        description: 'Since is when the timeline (etcd cluster ID)
+                          that the standby follows began. Internal: the operator''s
+                          record, not an API.'
                         format: date-time
                         type: string
                     type: object
@@ -6215,7 +6251,8 @@ spec:
                     description: Message says why the standby cannot follow.
                     type: string
                   reached:
-                    description: Reached is the newest point that the standby has.
+                    description: Reached is the newest point of the primary's archive
+                      that the standby has applied.
                     properties:
                       revision:
                         description: Revision is the last revision that the point
@@ -6229,7 +6266,7 @@ spec:
                         type: string
                       timeline:
                         description: Timeline is the ID of the etcd cluster that had
-                          this revision.
+                          this revision. Each recovery or restore starts a new timeline.
                         type: string
                     required:
                     - revision
@@ -6422,8 +6459,9 @@ spec:
                       heartbeatIntervalMilliseconds:
                         description: HeartbeatIntervalMilliseconds is how often the
                           leader sends heartbeats to the other members, in milliseconds.
-                          etcd advises about one round trip between members; three
-                          avoid the warning SlowNetwork. Default 100.
+                          etcd advises about the round-trip time between members;
+                          three times that avoids the warning SlowNetwork. Default
+                          100.
                         format: int32
                         maximum: 10000
                         minimum: 10
@@ -6497,8 +6535,9 @@ spec:
                       snapshotCount:
                         description: SnapshotCount is the number of committed transactions
                           after which etcd writes a snapshot to disk, and truncates
-                          its Raft log. Unset means 100 to 10000, so that the WAL
-                          fits the volume even with the largest requests.
+                          its Raft log. If it is unset, the operator chooses between
+                          100 and 10000, so that the WAL fits the volume even with
+                          the largest requests.
                         format: int64
                         minimum: 1
                         type: integer
@@ -7414,8 +7453,8 @@ spec:
                         type: string
                       unfitForNewMembers:
                         description: 'UnfitForNewMembers is true if a certificate
-                          names only the current members. Internal: the operator''s
-                          record, not an API.'
+                          names only the current members, so that a new member could
+                          not use it. Internal: the operator''s record, not an API.'
                         type: boolean
                     type: object
                   peer:
@@ -7507,8 +7546,8 @@ spec:
                         type: string
                       unfitForNewMembers:
                         description: 'UnfitForNewMembers is true if a certificate
-                          names only the current members. Internal: the operator''s
-                          record, not an API.'
+                          names only the current members, so that a new member could
+                          not use it. Internal: the operator''s record, not an API.'
                         type: boolean
                     type: object
                 type: object
@@ -9444,8 +9483,8 @@ spec:
                 maxLength: 253
                 type: string
               clientsFreed:
-                description: ClientsFreed says when the operator has restarted the
-                  member, so that its clients connect to others.
+                description: ClientsFreed records when the operator restarted the
+                  member to make its clients connect to other members.
                 properties:
                   start:
                     description: Start is the value of spec.start that requested the
@@ -9775,8 +9814,8 @@ spec:
                   heartbeatIntervalMilliseconds:
                     description: HeartbeatIntervalMilliseconds is how often the leader
                       sends heartbeats to the other members, in milliseconds. etcd
-                      advises about one round trip between members; three avoid the
-                      warning SlowNetwork. Default 100.
+                      advises about the round-trip time between members; three times
+                      that avoids the warning SlowNetwork. Default 100.
                     format: int32
                     maximum: 10000
                     minimum: 10
@@ -9849,8 +9888,9 @@ spec:
                   snapshotCount:
                     description: SnapshotCount is the number of committed transactions
                       after which etcd writes a snapshot to disk, and truncates its
-                      Raft log. Unset means 100 to 10000, so that the WAL fits the
-                      volume even with the largest requests.
+                      Raft log. If it is unset, the operator chooses between 100 and
+                      10000, so that the WAL fits the volume even with the largest
+                      requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -9993,8 +10033,10 @@ spec:
                   is restored from.
                 properties:
                   access:
-                    description: Access says who may use the restored data. Unset
-                      means the users and passwords in the data.
+                    description: 'Access changes authentication in the restored data:
+                      Root turns it on, with the root password that the operator knows,
+                      and Everyone turns it off. Unset keeps the users and passwords
+                      in the data.'
                     enum:
                     - Root
                     - Everyone
@@ -10081,8 +10123,8 @@ spec:
                     format: int64
                     type: integer
                   orEmpty:
-                    description: OrEmpty is true if the member starts empty when the
-                      prefix is empty.
+                    description: OrEmpty is true if the member starts empty when nothing
+                      is stored under the prefix in source.
                     type: boolean
                   prepared:
                     description: Prepared is true if a recovery has restored the data
@@ -10314,9 +10356,9 @@ spec:
                         description: S3 is a location in an S3-compatible store.
                         properties:
                           bucket:
-                            description: Bucket is the name of an existing bucket.
-                              In s3://etcd/prod or etcd/prod, the part after the name
-                              goes before Key.
+                            description: 'Bucket is the name of an existing bucket.
+                              It may include a path, as in etcd/prod or s3://etcd/prod:
+                              prod/ is then put before key.'
                             maxLength: 63
                             minLength: 3
                             type: string
@@ -11090,8 +11132,8 @@ spec:
                       in one word. It is empty if it was.
                     type: string
                   request:
-                    description: Request names the EtcdDefrag, like the annotation
-                      etcd-operator.cozystack.io/defrag.
+                    description: Request is the name and the UID of the EtcdDefrag,
+                      as "name/uid".
                     type: string
                   startedAt:
                     description: StartedAt is when etcd got the request. It is unset
@@ -11130,8 +11172,8 @@ spec:
                       operator''s record, not an API.'
                     type: boolean
                   reason:
-                    description: Reason is one of the failures that are defined in
-                      this package, for example DataLost.
+                    description: Reason is the kind of failure in one word, for example
+                      DataLost.
                     type: string
                   restartCount:
                     description: 'RestartCount of the etcd container when Times was
@@ -11578,9 +11620,9 @@ spec:
                     description: S3 is a location in an S3-compatible store.
                     properties:
                       bucket:
-                        description: Bucket is the name of an existing bucket. In
-                          s3://etcd/prod or etcd/prod, the part after the name goes
-                          before Key.
+                        description: 'Bucket is the name of an existing bucket. It
+                          may include a path, as in etcd/prod or s3://etcd/prod: prod/
+                          is then put before key.'
                         maxLength: 63
                         minLength: 3
                         type: string
@@ -11804,7 +11846,8 @@ spec:
               acceptedAt:
                 description: AcceptedAt is when the operator first saw the EtcdSnapshot,
                   by the operator's own clock. activeDeadlineSeconds counts from it.
-                  Time spent queued for a concurrency slot is added to it.
+                  It moves forward by the time spent waiting for the operator's limit
+                  on concurrent snapshots.
                 format: date-time
                 type: string
               artifact:
@@ -11954,7 +11997,8 @@ spec:
                 x-kubernetes-list-type: map
               heldUp:
                 description: HeldUp is true while a snapshot Job is blocked on a node,
-                  a disk or a quota. Its concurrency slot is released meanwhile.
+                  a disk or a quota. Meanwhile, it does not count towards the operator's
+                  limit on concurrent snapshots.
                 type: boolean
               lastAttemptEndedAt:
                 description: 'LastAttemptEndedAt is when the last attempt failed.
@@ -12049,8 +12093,9 @@ spec:
                     - Inconclusive
                     type: string
                   proof:
-                    description: Proof compares the archive of a continuous backup
-                      with this snapshot. It does not change the outcome.
+                    description: Proof says whether replaying the archive of a continuous
+                      backup on an earlier snapshot reproduces this one. It does not
+                      change the outcome.
                     properties:
                       message:
                         description: Message describes the result.
@@ -12210,7 +12255,7 @@ spec:
                 type: string
               continuous:
                 description: Continuous also archives every change under <prefix>/archive/,
-                  for point-in-time recovery. {} is enough.
+                  for point-in-time recovery. {} turns it on with the defaults.
                 properties:
                   period:
                     description: 'Period is how long the archiver collects changes
@@ -12443,9 +12488,9 @@ spec:
                     description: S3 is a location in an S3-compatible store.
                     properties:
                       bucket:
-                        description: Bucket is the name of an existing bucket. In
-                          s3://etcd/prod or etcd/prod, the part after the name goes
-                          before Key.
+                        description: 'Bucket is the name of an existing bucket. It
+                          may include a path, as in etcd/prod or s3://etcd/prod: prod/
+                          is then put before key.'
                         maxLength: 63
                         minLength: 3
                         type: string
@@ -12811,7 +12856,7 @@ spec:
                         type: string
                       timeline:
                         description: Timeline is the ID of the etcd cluster that had
-                          this revision.
+                          this revision. Each recovery or restore starts a new timeline.
                         type: string
                     required:
                     - revision
@@ -12838,7 +12883,8 @@ spec:
                               type: string
                             timeline:
                               description: Timeline is the ID of the etcd cluster
-                                that had this revision.
+                                that had this revision. Each recovery or restore starts
+                                a new timeline.
                               type: string
                           required:
                           - revision
@@ -12908,9 +12954,9 @@ spec:
                     - outcome
                     type: object
                   prunedFor:
-                    description: 'PrunedFor is a digest of the oldest snapshots when
-                      the archive was last pruned. Internal: the operator''s record,
-                      not an API.'
+                    description: 'PrunedFor is a digest of the snapshots that were
+                      the oldest at the last pruning. The archive is pruned again
+                      when it changes. Internal: the operator''s record, not an API.'
                     type: string
                   restorableSince:
                     description: RestorableSince is the earliest time of this timeline
@@ -12928,9 +12974,9 @@ spec:
                 type: object
               defaultKeepLast:
                 description: DefaultKeepLast is how many snapshots are kept although
-                  spec.retention is unset. It is set for a schedule without a destination,
-                  unless that has kept all snapshots before, or finds snapshots that
-                  were taken with another retention.
+                  spec.retention is unset. It is set only for a schedule without a
+                  destination, and not if the schedule has kept all snapshots so far,
+                  or has snapshots that were taken under another retention.
                 format: int32
                 type: integer
               expectedSince:

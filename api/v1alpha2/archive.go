@@ -27,7 +27,7 @@ type ArchiveTarget struct {
 
 // ArchivePoint is a point in an archive that can be restored.
 type ArchivePoint struct {
-	// Timeline is the ID of the etcd cluster that had this revision.
+	// Timeline is the ID of the etcd cluster that had this revision. Each recovery or restore starts a new timeline.
 	Timeline string `json:"timeline"`
 	// Revision is the last revision that the point contains.
 	Revision int64 `json:"revision"`
@@ -71,7 +71,7 @@ type ContinuousStatus struct {
 	// +listType=atomic
 	// +optional
 	Keys []ArchiveKey `json:"keys,omitempty"`
-	// PrunedFor is a digest of the oldest snapshots when the archive was last pruned.
+	// PrunedFor is a digest of the snapshots that were the oldest at the last pruning. The archive is pruned again when it changes.
 	// Internal: the operator's record, not an API.
 	// +optional
 	PrunedFor string `json:"prunedFor,omitempty"`

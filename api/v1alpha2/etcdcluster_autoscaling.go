@@ -6,7 +6,8 @@ import (
 )
 
 const (
-	// AnnotationKeepMemory on an EtcdMember records that it got more memory after an OOM kill, so that no rollback lowers it.
+	// AnnotationKeepMemory on an EtcdMember records that the member got more memory after an OOM kill. A rollback then does not lower its
+	// memory.
 	AnnotationKeepMemory = "etcd-operator.cozystack.io/keep-memory"
 	// AnnotationResize on an EtcdMember records that an in-place resize of its Pod is pending.
 	AnnotationResize = "etcd-operator.cozystack.io/resize"
@@ -34,11 +35,11 @@ type AutoscalingStatus struct {
 	// Time is when the operator last applied or rolled back a recommendation.
 	// +optional
 	Time *metav1.Time `json:"time,omitempty"`
-	// PolicyHash identifies the spec of the autoscaler at that time.
+	// PolicyHash is a hash of the autoscaler's spec when a recommendation was last applied or rolled back.
 	// Internal: the operator's record, not an API.
 	// +optional
 	PolicyHash string `json:"policyHash,omitempty"`
-	// ResourcesHash identifies spec.resources at that time. It is unset once they have changed.
+	// ResourcesHash is a hash of spec.resources at the same time as policyHash. It is unset once spec.resources has changed.
 	// Internal: the operator's record, not an API.
 	// +optional
 	ResourcesHash string `json:"resourcesHash,omitempty"`

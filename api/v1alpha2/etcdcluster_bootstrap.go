@@ -9,7 +9,8 @@ type BootstrapSpec struct {
 	Restore *RestoreSpec `json:"restore,omitempty"`
 }
 
-// FirstData is the initial data that a user chose for a cluster that waited for this decision. It overrides spec.bootstrap.
+// FirstData is the initial data that a user chose, with the annotation start-with, for a cluster that refused to start without that choice.
+// It overrides spec.bootstrap.
 type FirstData struct {
 	// UID of the EtcdCluster, so that the choice does not apply to an EtcdCluster that a backup tool recreates.
 	UID string `json:"uid"`
@@ -44,8 +45,8 @@ type RestoreSpec struct {
 	// +optional
 	Until *ArchiveTarget `json:"until,omitempty"`
 
-	// OrEmpty starts the cluster empty if the object store confirms that the prefix is empty. The same manifest then works for the
-	// first deployment and for disaster recovery. It can be added to a running cluster.
+	// OrEmpty starts the cluster empty if the object store confirms that nothing is stored under the prefix in source. The same manifest
+	// then works for the first deployment and for disaster recovery. It can be added to a running cluster.
 	// +optional
 	OrEmpty bool `json:"orEmpty,omitempty"`
 

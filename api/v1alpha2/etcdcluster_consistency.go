@@ -17,14 +17,16 @@ const (
 const (
 	// ConditionComparisonRequested is present once a planned replacement has requested a comparison of the members' data.
 	ConditionComparisonRequested = "ComparisonRequested"
-	// ReplaceDiverged is a value of AnnotationReplace. It discards a member's data although no majority shows that it is wrong.
+	// ReplaceDiverged is a value of AnnotationReplace. When members differ and no majority has the same data, it declares this member's
+	// data wrong, and discards it.
 	ReplaceDiverged = "diverged"
 )
 
 // AnnotationData on a PVC, an EtcdMember or an EtcdSnapshot records what is known about its data, as JSON. The operator sets it.
 const AnnotationData = "etcd-operator.cozystack.io/data"
 
-// DataTrust is Trusted, Disputed, GivenUp, Outvoted or CopyOfWrong. The operator itself chooses only unverified and Trusted data.
+// DataTrust is Trusted, Disputed, GivenUp, Outvoted or CopyOfWrong. Unless a user names the data, a recovery uses only Trusted or
+// unverified data.
 type DataTrust string
 
 // The degrees of trust. The last three are known to be wrong.
@@ -40,7 +42,7 @@ const (
 type ConsistencyCheck struct {
 	// CheckedAt is when the comparison began.
 	CheckedAt metav1.Time `json:"checkedAt"`
-	// Revision at which the data, or its last page, was compared.
+	// Revision at which the data was compared. If it was compared in several key ranges, it is that of the last range.
 	Revision int64 `json:"revision"`
 	// Verdict is Agreed, Diverged or Unclear.
 	Verdict ConsistencyVerdict `json:"verdict"`

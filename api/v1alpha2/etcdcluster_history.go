@@ -28,7 +28,7 @@ const (
 type HistoryEntry struct {
 	// Kind is Outage, QuorumGone, Replacement, Rollout, Restore or KeyRestore.
 	Kind HistoryKind `json:"kind"`
-	// ID tells the entries of a kind apart, as the name of a replaced member does.
+	// ID distinguishes entries of the same kind. For a Replacement, it is the name of the replaced member.
 	// +optional
 	ID string `json:"id,omitempty"`
 	// StartedAt is when the operator saw it begin.

@@ -51,7 +51,7 @@ type JoinSpec struct {
 
 // JoinStatus is the progress of spec.join.
 type JoinStatus struct {
-	// Reached is spec.join.stage while that stage is complete. Own is final: no external member is left.
+	// Reached equals spec.join.stage while that stage is complete. Own is final: no external member is left.
 	// +optional
 	Reached JoinStage `json:"reached,omitempty"`
 	// Obstacle is the problem that you must fix before the join continues.
@@ -60,7 +60,7 @@ type JoinStatus struct {
 	// ComparedAt is when the voters of both sides were found to have the same data.
 	// +optional
 	ComparedAt *metav1.Time `json:"comparedAt,omitempty"`
-	// Revision is a revision that the cluster has reached. A lower one reveals members that restarted without data.
+	// Revision is a revision that the cluster has reached. If members later report a lower one, they have restarted without their data.
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
 	// Members are the members that the cluster had before the join.

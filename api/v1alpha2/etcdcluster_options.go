@@ -73,15 +73,15 @@ type EtcdOptions struct {
 	// +optional
 	AutoCompactionRetention string `json:"autoCompactionRetention,omitempty"`
 
-	// SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
-	// its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
+	// SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates its Raft log. If it
+	// is unset, the operator chooses between 100 and 10000, so that the WAL fits the volume even with the largest requests.
 	//
 	// +kubebuilder:validation:Minimum=1
 	// +optional
 	SnapshotCount *int64 `json:"snapshotCount,omitempty"`
 
-	// HeartbeatIntervalMilliseconds is how often the leader sends heartbeats to the other members, in milliseconds. etcd
-	// advises about one round trip between members; three avoid the warning SlowNetwork. Default 100.
+	// HeartbeatIntervalMilliseconds is how often the leader sends heartbeats to the other members, in milliseconds. etcd advises about the
+	// round-trip time between members; three times that avoids the warning SlowNetwork. Default 100.
 	//
 	// +kubebuilder:validation:Minimum=10
 	// +kubebuilder:validation:Maximum=10000

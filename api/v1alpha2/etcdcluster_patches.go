@@ -2,8 +2,8 @@ package v1alpha2
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// AnnotationSkipPatches on an EtcdCluster lists versions, separated by commas, that updateStrategy.patches neither chooses nor keeps.
-// The list stays in force if the annotation is removed. An empty value clears it.
+// AnnotationSkipPatches on an EtcdCluster lists versions that updateStrategy.patches must skip, such as "3.6.16,3.6.18". A cluster that was
+// patched to one of them leaves it. The list stays in force if the annotation is removed. An empty value clears it.
 const AnnotationSkipPatches = "etcd-operator.cozystack.io/skip-patches"
 
 // PatchSchedule defines when a cluster gets the newest patch of its minor version.
@@ -24,14 +24,15 @@ type PatchSchedule struct {
 
 // PatchStatus is the state of updateStrategy.patches.
 type PatchStatus struct {
-	// Version overrides an older patch in spec.version.
+	// Version is the etcd version that the schedule has chosen. It overrides spec.version if that is an older patch of the same minor
+	// version.
 	// +optional
 	Version string `json:"version,omitempty"`
-	// SpecVersion is the last spec.version with patches on.
+	// SpecVersion is the last value that spec.version had while updateStrategy.patches was set.
 	// Internal: the operator's record, not an API.
 	// +optional
 	SpecVersion string `json:"specVersion,omitempty"`
-	// NextRun is in the past while a run waits.
+	// NextRun is when the schedule is due next. It is in the past while a due run waits to start.
 	// +optional
 	NextRun metav1.Time `json:"nextRun,omitzero"`
 	// Target is the patch being rolled out.
@@ -43,13 +44,13 @@ type PatchStatus struct {
 	// Failed is the last patch that failed.
 	// +optional
 	Failed string `json:"failed,omitempty"`
-	// RolledBackAt is set if it failed on a member.
+	// RolledBackAt is when the failed patch was rolled back. It is set only if the patch failed on a member.
 	// +optional
 	RolledBackAt metav1.Time `json:"rolledBackAt,omitzero"`
-	// DeferredUntil is set after a rollback in another cluster.
+	// DeferredUntil is the time until which the patch is postponed, because another cluster has rolled it back.
 	// +optional
 	DeferredUntil metav1.Time `json:"deferredUntil,omitzero"`
-	// Overdue is true if a run expired although the cluster was ready for it.
+	// Overdue is true if a run was skipped because it did not start within an hour, although the cluster was ready for it.
 	// +optional
 	Overdue bool `json:"overdue,omitempty"`
 	// Message describes the last run.

@@ -17,8 +17,8 @@ import (
 type RecoverySpec struct {
 	// Token permits one recovery of one cluster, so that an old manifest never starts another one.
 	//
-	// After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is
-	// restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
+	// After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is restore-<uid>-<number>,
+	// with the UID of the EtcdCluster and a higher number than in the last token, such as the seconds since 1970.
 	//
 	// +kubebuilder:validation:MaxLength=128
 	// +kubebuilder:validation:XValidation:rule="self.matches('^(quorum|restore)-[0-9a-zA-Z-]+-[0-9]{1,18}$')",message="token must be status.quorumLoss.token, or restore-<UID of the EtcdCluster>-<number>"
@@ -69,7 +69,7 @@ type RecoverySpec struct {
 	// +optional
 	TimeoutSeconds *int32 `json:"timeoutSeconds,omitempty"`
 
-	// Cancel cancels the request with this token, like its removal.
+	// Cancel cancels the recovery with this token, as removing spec.recovery does.
 	// +optional
 	Cancel bool `json:"cancel,omitempty"`
 }
@@ -93,7 +93,7 @@ type QuorumLossStatus struct {
 	// Data is the copy that a recovery would use now. It is unset if no copy can be used.
 	// +optional
 	Data *RecoveryData `json:"data,omitempty"`
-	// Others are the other copies, and the newest snapshots. The field problem marks those that cannot be used.
+	// Others are the copies besides the one in data, including the newest snapshots. Those that cannot be used have the field problem.
 	// +optional
 	Others []RecoveryData `json:"others,omitempty"`
 	// Preparation is the progress of restoring the data in advance. It is present after a permanent loss, until a recovery is requested.
@@ -125,7 +125,7 @@ type RecoveryPreparation struct {
 	// Message describes the state.
 	// +optional
 	Message string `json:"message,omitempty"`
-	// Successor is the first new member. A request moves it to status.recovery.
+	// Successor is the first new member. It moves to status.recovery when a recovery is requested.
 	// Internal: the operator's record, not an API.
 	// +optional
 	Successor *RecoverySuccessor `json:"successor,omitempty"`
@@ -192,11 +192,12 @@ type RecoveryData struct {
 	// Complete is true if the data certainly has every acknowledged write. Otherwise, writes since writtenAt may be missing.
 	// +optional
 	Complete bool `json:"complete,omitempty"`
-	// Trust says whether the data is known to be right or wrong. It is unset if the data is unverified.
+	// Trust is what comparisons with other members have shown: Trusted, Disputed (no majority), or, for wrong data, GivenUp, Outvoted or
+	// CopyOfWrong. It is unset if the data is unverified.
 	// +optional
 	Trust DataTrust `json:"trust,omitempty"`
 
-	// Group names the members that had the same data, if that is disputed or wrong.
+	// Group names the members that had the same data as this copy. It is set only if the data is disputed or wrong.
 	// +optional
 	Group string `json:"group,omitempty"`
 
@@ -241,7 +242,7 @@ type RecoveryStatus struct {
 	// ExpiresAt is when the operator aborts the recovery, unless it has reached its next phase.
 	// +optional
 	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
-	// FollowsSpec is true for a request from spec.recovery: removing that field cancels it. The operator does not read this record.
+	// FollowsSpec is unused. A stored status may have it.
 	// Internal: the operator's record, not an API.
 	// +optional
 	FollowsSpec bool `json:"followsSpec,omitempty"`
@@ -294,7 +295,8 @@ type RecoverySuccessor struct {
 	// Speculative is true if the member copies the data before the previous members stop. It is replaced if the copy fails or is outdated.
 	// +optional
 	Speculative bool `json:"speculative,omitempty"`
-	// Beside is the PVC that the member shares with the previous data. It is unset if the member has its own PVC.
+	// Beside names the PVC of a previous member on which this member gets a directory, next to the previous data. It is unset if the member
+	// has its own PVC.
 	// +optional
 	Beside string `json:"beside,omitempty"`
 	// Tried are volumes that had too little free space.

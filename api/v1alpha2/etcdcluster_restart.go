@@ -3,7 +3,8 @@ package v1alpha2
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 const (
-	// AnnotationRestartBefore on a member Pod asks its launcher to stop the container. Its value is the request's expiry time.
+	// AnnotationRestartBefore on a member Pod asks its launcher to stop the container. Its value is the time when the request expires, in
+	// RFC 3339.
 	AnnotationRestartBefore = "etcd-operator.cozystack.io/restart-before"
 	// AnnotationRestartRequests on a member Pod counts these requests. These restarts do not count as crashes.
 	AnnotationRestartRequests = "etcd-operator.cozystack.io/restart-requests"

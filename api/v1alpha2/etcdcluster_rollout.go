@@ -176,7 +176,7 @@ type RehearsalStatus struct {
 	// image, and the last requested restart.
 	// Internal: the operator's record, not an API.
 	Template string `json:"template"`
-	// Image is the checked entry of etcdImages.
+	// Image is the etcd image that was checked, if it comes from the value etcdImages of the operator's chart.
 	// +optional
 	Image string `json:"image,omitempty"`
 	// ImageFailed is true if the kubelet could not pull or start Image.

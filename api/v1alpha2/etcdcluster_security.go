@@ -222,7 +222,7 @@ type PlaneTLSStatus struct {
 	// +listType=atomic
 	// +optional
 	LeftoverCAs []string `json:"leftoverCAs,omitempty"`
-	// UnfitForNewMembers is true if a certificate names only the current members.
+	// UnfitForNewMembers is true if a certificate names only the current members, so that a new member could not use it.
 	// Internal: the operator's record, not an API.
 	// +optional
 	UnfitForNewMembers bool `json:"unfitForNewMembers,omitempty"`
@@ -385,8 +385,8 @@ type AuthStatus struct {
 	// Internal: the operator's record, not an API.
 	// +optional
 	Adopted bool `json:"adopted,omitempty"`
-	// Held lists the users, roles and passwords for which a promoted standby keeps the primary's state although spec.auth differs.
-	// Each value identifies the entry's declaration at the promotion. The operator reconciles the entry once that declaration changes.
+	// Held lists the users, roles and passwords for which a promoted standby keeps the primary's state although spec.auth differs. Each
+	// value identifies what spec.auth declared for the entry at the promotion. Once that changes, spec.auth applies to the entry.
 	// Internal: the operator's record, not an API.
 	// +optional
 	Held map[string]string `json:"held,omitempty"`

@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // StandbyStatus says how far a standby has followed its archive.
 type StandbyStatus struct {
-	// Reached is the newest point that the standby has.
+	// Reached is the newest point of the primary's archive that the standby has applied.
 	// +optional
 	Reached *ArchivePoint `json:"reached,omitempty"`
 	// Ended is true if the primary has recorded that it stopped at that point.
@@ -37,17 +37,18 @@ type StandbyComparison struct {
 	// Internal: the operator's record, not an API.
 	// +optional
 	AuthOff bool `json:"authOff,omitempty"`
-	// Since is when the followed timeline began.
+	// Since is when the timeline (etcd cluster ID) that the standby follows began.
 	// Internal: the operator's record, not an API.
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
-	// Ancestors are the points at which the followed timeline and its predecessors branched off.
+	// Ancestors are the points of earlier timelines from which that timeline was restored, directly or indirectly.
 	// Internal: the operator's record, not an API.
 	// +listType=atomic
 	// +optional
 	Ancestors []ArchivePoint `json:"ancestors,omitempty"`
-	// Newer are the ends of other timelines in the archive, with later writes that the standby lacks. Once spec.standby is
-	// removed, timelines in the EtcdSnapshots of this cluster count too.
+	// Newer has the last point of each timeline (etcd cluster ID) that is newer than the one the standby follows, as after a restore of the
+	// primary. The standby lacks their writes. They are found in the archive and, once spec.standby is removed, also in the EtcdSnapshots
+	// of this cluster.
 	// +listType=atomic
 	// +optional
 	Newer []ArchivePoint `json:"newer,omitempty"`
@@ -76,13 +77,15 @@ const (
 const (
 	// AnnotationPromote on a standby promotes it, if the value is the UID of the EtcdCluster. A recreated cluster ignores it.
 	AnnotationPromote = "etcd-operator.cozystack.io/promote"
-	// PromoteForce as the value of AnnotationPromote lets the removal of spec.standby promote although writes may be lost.
+	// PromoteForce as the value of AnnotationPromote promotes a standby as soon as spec.standby is removed, even if writes may be lost.
 	PromoteForce = "force"
-	// AnnotationOverwriteAccess on a standby or a promoted cluster is "root-UID" or "all-UID": see Overwrite.
+	// AnnotationOverwriteAccess on a standby or a promoted cluster lets spec.auth overwrite the users and roles that came from the primary.
+	// "root-<uid>" overwrites root's password, "all-<uid>" all that spec.auth declares. <uid> is the UID of the EtcdCluster.
 	AnnotationOverwriteAccess = "etcd-operator.cozystack.io/overwrite-access"
 	// AnnotationPromoted on the Pod of a standby tells it to stop following, and to start etcd.
 	AnnotationPromoted = "etcd-operator.cozystack.io/promoted"
 
-	// ConditionTwoPrimaries is True in a split brain: the former primary still runs. It is absent without spec.bootstrap.
+	// ConditionTwoPrimaries of a promoted standby is True in a split brain: the former primary still runs. The operator sees that in the
+	// primary's archive, which spec.bootstrap.restore names, so the condition is absent once spec.bootstrap is removed.
 	ConditionTwoPrimaries = "TwoPrimaries"
 )

@@ -62,12 +62,12 @@ type EtcdClusterStatus struct {
 	InitialMembers []string `json:"initialMembers,omitempty"`
 
 	// SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading of members. It is set when the cluster
-	// is created. A stored cluster may lack it.
+	// is created. Clusters of an earlier release may lack it.
 	// +optional
 	SpreadWithNodeAffinity bool `json:"spreadWithNodeAffinity,omitempty"`
 
-	// DefaultNetworkPolicy is true if the cluster admits only its own namespace whenever clients need neither a certificate nor a
-	// password. It is set at the bootstrap. Clusters that were taken over or have joined lack it, and a stored one may.
+	// DefaultNetworkPolicy is true if the cluster admits only its own namespace whenever clients need neither a certificate nor a password.
+	// It is set at the bootstrap. Clusters that were taken over or have joined lack it, and so may those of an earlier release.
 	// +optional
 	DefaultNetworkPolicy bool `json:"defaultNetworkPolicy,omitempty"`
 
@@ -181,8 +181,8 @@ type EtcdClusterStatus struct {
 	// +optional
 	Consistency *ConsistencyCheck `json:"consistency,omitempty"`
 
-	// CopiedFrom maps the ID of a member to the IDs of those whose database it may have copied. They count as one vote
-	// in comparisons, until a comparison ends with Agreed.
+	// CopiedFrom maps the ID of a member to the IDs of those whose database it may have copied. When the members' data is compared, a copy
+	// and its source count as one vote, until consistency.verdict is Agreed.
 	// +optional
 	CopiedFrom map[string][]string `json:"copiedFrom,omitempty"`
 
@@ -203,7 +203,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	Template *MemberTemplate `json:"template,omitempty"`
 
-	// Image is the last known good etcd image, once the operator's etcdImages has listed the version.
+	// Image is the last known good etcd image. It is set once the value etcdImages of the operator's chart has listed the version.
 	// +optional
 	Image string `json:"image,omitempty"`
 
@@ -211,7 +211,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	Rollout *RolloutStatus `json:"rollout,omitempty"`
 
-	// Requests are what annotations have asked for.
+	// Requests keeps the annotations restartedAt, skip-patches and allow-downgrade in force if they are removed.
 	// Internal: the operator's record, not an API.
 	// +optional
 	Requests *RecordedRequests `json:"requests,omitempty"`
@@ -224,7 +224,8 @@ type EtcdClusterStatus struct {
 	// +optional
 	Autoscaling *AutoscalingStatus `json:"autoscaling,omitempty"`
 
-	// HeldUp is true while a change is blocked on a node, a disk, a quota or manual action. Its concurrency slot is released meanwhile.
+	// HeldUp is true while a change is blocked on a node, a disk, a quota or manual action. Meanwhile, it does not count towards the
+	// operator's limits on concurrent rollouts and replacements.
 	// +optional
 	HeldUp bool `json:"heldUp,omitempty"`
 
@@ -259,7 +260,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	RestoredFrom *ArchivePoint `json:"restoredFrom,omitempty"`
 
-	// Ancestors are the points at which the timeline in restoredFrom and its predecessors branched off, newest first.
+	// Ancestors are the points of earlier timelines from which the one in restoredFrom was restored, directly or indirectly, newest first.
 	// Internal: the operator's record, not an API.
 	//
 	// +listType=atomic
@@ -422,10 +423,10 @@ type BackupStatus struct {
 	// RestorableUntil is the newest point of all snapshots and archives. It is unset if there is none, or while archivePeriodSeconds is set.
 	// +optional
 	RestorableUntil *metav1.Time `json:"restorableUntil,omitempty"`
-	// ArchivePeriodSeconds is set while an archive keeps up with the cluster. The newest point is then about so old.
+	// ArchivePeriodSeconds is set while an archive keeps up with the cluster. It is about the age of the newest point that can be restored.
 	// +optional
 	ArchivePeriodSeconds int64 `json:"archivePeriodSeconds,omitempty"`
-	// PromisedSeconds is how old the newest point may get according to the strictest schedule, even if that is suspended.
+	// PromisedSeconds is the RPO of the strictest EtcdSnapshotSchedule, even a suspended one: how old the newest restorable point may get.
 	// It stays after the last schedule is deleted.
 	// +optional
 	PromisedSeconds int64 `json:"promisedSeconds,omitempty"`

@@ -31,8 +31,8 @@ type PersistentVolumeClaimRetentionPolicy struct {
 	WhenScaled VolumeRetention `json:"whenScaled,omitempty"`
 }
 
-// RestoredVolumesStatus names the retained PVCs of a previous cluster with the same name that a cluster was restored from. The operator
-// sets them aside, and deletes them after storage.replacedVolumeTTLSeconds, once the cluster has all its members.
+// RestoredVolumesStatus names the PVCs that this cluster was restored from. A deleted cluster with the same name left them. The operator no
+// longer uses them, and deletes them after storage.replacedVolumeTTLSeconds, once this cluster has all its members.
 type RestoredVolumesStatus struct {
 	// Names are the names of the PVCs.
 	// +listType=atomic

@@ -141,11 +141,10 @@ type EtcdClusterSpec struct {
 	// +optional
 	ExposeWithoutAuthentication bool `json:"exposeWithoutAuthentication,omitempty"`
 
-	// Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
-	// unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source, and
-	// restore.until while it has no data.
-	// Remove a snapshot from it once the cluster has bootstrapped: otherwise, deleting and recreating the EtcdCluster restores the old data
-	// again.
+	// Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later, unless it has
+	// restore.orEmpty, or the cluster waits for you to choose its initial data. A standby can change restore.source, and restore.until
+	// while it has no data. Remove a snapshot from it once the cluster has bootstrapped: otherwise, deleting and recreating the EtcdCluster
+	// restores the old data again.
 	// +optional
 	Bootstrap *BootstrapSpec `json:"bootstrap,omitempty"`
 
@@ -164,8 +163,9 @@ type EtcdClusterSpec struct {
 	// +optional
 	Recovery *RecoverySpec `json:"recovery,omitempty"`
 
-	// DeletionProtection makes the operator's admission policy reject the deletion of this EtcdCluster. Without that policy, the
-	// volumes outlive a deletion, and a new cluster with this field waits for a decision instead of starting empty beside them.
+	// DeletionProtection makes the operator's admission policy reject the deletion of this EtcdCluster. Without that policy, the volumes
+	// outlive a deletion, and a new cluster with this field and the same name waits for you to choose its initial data, instead of starting
+	// empty.
 	// +optional
 	DeletionProtection bool `json:"deletionProtection,omitempty"`
 
@@ -264,8 +264,8 @@ type ReplacementMode string
 const (
 	// ReplacementAutomatic: the operator replaces failed members by itself.
 	ReplacementAutomatic ReplacementMode = "Automatic"
-	// ReplacementManual: the operator reports which member it would replace, and waits for AnnotationReplace on its
-	// EtcdMember.
+	// ReplacementManual: the operator reports which member it would replace, and waits for the annotation
+	// etcd-operator.cozystack.io/replace on its EtcdMember.
 	ReplacementManual ReplacementMode = "Manual"
 )
 

@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // MemberDefragmentation is a defragmentation of a member's database that an EtcdDefrag requested.
 type MemberDefragmentation struct {
-	// Request names the EtcdDefrag, like the annotation etcd-operator.cozystack.io/defrag.
+	// Request is the name and the UID of the EtcdDefrag, as "name/uid".
 	Request string `json:"request"`
 	// StartedAt is when etcd got the request. It is unset until then.
 	// +optional

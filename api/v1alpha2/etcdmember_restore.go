@@ -17,7 +17,7 @@ type MemberRestore struct {
 	// +optional
 	Avoid []string `json:"avoid,omitempty"`
 
-	// OrEmpty is true if the member starts empty when the prefix is empty.
+	// OrEmpty is true if the member starts empty when nothing is stored under the prefix in source.
 	// +optional
 	OrEmpty bool `json:"orEmpty,omitempty"`
 
@@ -45,7 +45,8 @@ type MemberRestore struct {
 	// +optional
 	Prepared bool `json:"prepared,omitempty"`
 
-	// Access says who may use the restored data. Unset means the users and passwords in the data.
+	// Access changes authentication in the restored data: Root turns it on, with the root password that the operator knows, and Everyone
+	// turns it off. Unset keeps the users and passwords in the data.
 	// +optional
 	Access RestoredAccess `json:"access,omitempty"`
 

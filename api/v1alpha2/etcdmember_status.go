@@ -109,7 +109,7 @@ type StartGrant struct {
 
 // MemberFailure is the reason why a member cannot serve.
 type MemberFailure struct {
-	// Reason is one of the failures that are defined in this package, for example DataLost.
+	// Reason is the kind of failure in one word, for example DataLost.
 	Reason string `json:"reason"`
 	// Message describes the failure.
 	// +optional

@@ -194,7 +194,7 @@ type EtcdMemberSpec struct {
 	// WithoutClients takes the member out of the client Service. It keeps its vote.
 	// +optional
 	WithoutClients *WithoutClients `json:"withoutClients,omitempty"`
-	// ClientsFreed says when the operator has restarted the member, so that its clients connect to others.
+	// ClientsFreed records when the operator restarted the member to make its clients connect to other members.
 	// +optional
 	ClientsFreed *ClientsFreed `json:"clientsFreed,omitempty"`
 

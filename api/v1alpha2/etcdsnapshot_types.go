@@ -132,8 +132,8 @@ type EtcdSnapshotStatus struct {
 	// +optional
 	Phase SnapshotPhase `json:"phase,omitempty"`
 
-	// AcceptedAt is when the operator first saw the EtcdSnapshot, by the operator's own clock. activeDeadlineSeconds
-	// counts from it. Time spent queued for a concurrency slot is added to it.
+	// AcceptedAt is when the operator first saw the EtcdSnapshot, by the operator's own clock. activeDeadlineSeconds counts from it. It
+	// moves forward by the time spent waiting for the operator's limit on concurrent snapshots.
 	// +optional
 	AcceptedAt *metav1.Time `json:"acceptedAt,omitempty"`
 
@@ -162,7 +162,8 @@ type EtcdSnapshotStatus struct {
 	// +optional
 	LastAttemptEndedAt *metav1.Time `json:"lastAttemptEndedAt,omitempty"`
 
-	// HeldUp is true while a snapshot Job is blocked on a node, a disk or a quota. Its concurrency slot is released meanwhile.
+	// HeldUp is true while a snapshot Job is blocked on a node, a disk or a quota. Meanwhile, it does not count towards the operator's
+	// limit on concurrent snapshots.
 	// +optional
 	HeldUp bool `json:"heldUp,omitempty"`
 
@@ -287,7 +288,8 @@ type SnapshotVerification struct {
 	// Message describes the result.
 	// +optional
 	Message string `json:"message,omitempty"`
-	// Proof compares the archive of a continuous backup with this snapshot. It does not change the outcome.
+	// Proof says whether replaying the archive of a continuous backup on an earlier snapshot reproduces this one. It does not change the
+	// outcome.
 	// +optional
 	Proof *ArchiveProof `json:"proof,omitempty"`
 }

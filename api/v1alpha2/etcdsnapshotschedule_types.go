@@ -80,8 +80,7 @@ type EtcdSnapshotScheduleSpec struct {
 	// +optional
 	Destination SnapshotLocation `json:"destination,omitzero"`
 
-	// Continuous also archives every change under <prefix>/archive/, for point-in-time recovery.
-	// {} is enough.
+	// Continuous also archives every change under <prefix>/archive/, for point-in-time recovery. {} turns it on with the defaults.
 	//
 	// +optional
 	Continuous *ContinuousBackup `json:"continuous,omitempty"`
@@ -236,8 +235,8 @@ type EtcdSnapshotScheduleStatus struct {
 	// +optional
 	LastFailure string `json:"lastFailure,omitempty"`
 
-	// DefaultKeepLast is how many snapshots are kept although spec.retention is unset. It is set for a schedule without a destination,
-	// unless that has kept all snapshots before, or finds snapshots that were taken with another retention.
+	// DefaultKeepLast is how many snapshots are kept although spec.retention is unset. It is set only for a schedule without a destination,
+	// and not if the schedule has kept all snapshots so far, or has snapshots that were taken under another retention.
 	// +optional
 	DefaultKeepLast int32 `json:"defaultKeepLast,omitempty"`
 

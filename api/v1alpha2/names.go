@@ -10,7 +10,7 @@ const (
 	LabelMember = "etcd-operator.cozystack.io/member"
 	// LabelOrdinal is the number of the member in its cluster. Numbers are never reused.
 	LabelOrdinal = "etcd-operator.cozystack.io/ordinal"
-	// LabelRole on a member Pod is RoleVoter or RoleLearner. The client Service uses it to select voters.
+	// LabelRole on a member Pod is "voter" or "learner". The client Service uses it to select voters.
 	LabelRole = "etcd-operator.cozystack.io/role"
 	// LabelTakesClients on a member Pod is "false" while it is excluded from the client Service, and otherwise "true".
 	LabelTakesClients = "etcd-operator.cozystack.io/takes-clients"
@@ -20,8 +20,8 @@ const (
 	// RoleLearner marks the Pod of every other member.
 	RoleLearner = "learner"
 
-	// AnnotationReconcile with the value ReconcileDisabled on an EtcdCluster stops all changes of that cluster by the
-	// operator. The status is still updated. Backups continue, but retention deletes none.
+	// AnnotationReconcile with the value "disabled" on an EtcdCluster stops all changes of that cluster by the operator. The status is
+	// still updated. Backups continue, but retention deletes none.
 	AnnotationReconcile = "etcd-operator.cozystack.io/reconcile"
 	// AnnotationRestartedAt on an EtcdCluster, with any new value, restarts its members one after the other, as on a
 	// Deployment.
@@ -54,8 +54,9 @@ const (
 	// a new UID but keeps the annotation, and so can be recognized. etcd never starts in a copied Pod, and no member uses a copied
 	// volume, because its data may be old. An EtcdCluster gets it once it has bootstrapped, and its copies wait for AnnotationStartWith.
 	AnnotationUID = "etcd-operator.cozystack.io/uid"
-	// AnnotationStartWith on an EtcdCluster that waits for a decision about its data is "nothing-UID" to start empty, "snapshot-UID"
-	// to start from spec.bootstrap, or FirstData as JSON. UID is the EtcdCluster's UID, so the decision does not apply to a copy.
+	// AnnotationStartWith on an EtcdCluster chooses the initial data of a cluster that waits for that choice: "nothing-<uid>" to start
+	// empty, "snapshot-<uid>" to start from spec.bootstrap, or JSON with the fields of status.firstData. <uid> is the UID of the
+	// EtcdCluster, so the choice does not apply to a copy.
 	AnnotationStartWith = "etcd-operator.cozystack.io/start-with"
 	// LabelSetAside on a volume is the reason why it was taken out of use. Such a volume is never used again.
 	LabelSetAside = "etcd-operator.cozystack.io/set-aside"
@@ -89,7 +90,8 @@ const (
 	//   - On an EtcdMember: the settings that the member needs now. An older Pod with the same hash stays; it does not have
 	//     to be replaced.
 	AnnotationTemplate = "etcd-operator.cozystack.io/template"
-	// AnnotationReplace on an EtcdMember requests its replacement, regardless of spec.memberReplacement.mode.
+	// AnnotationReplace on an EtcdMember requests its replacement, regardless of spec.memberReplacement.mode. Any value does, such as
+	// "true", except "", "false", "no", "off", "0" and "cancel".
 	AnnotationReplace = "etcd-operator.cozystack.io/replace"
 	// AnnotationAllowDeletion with the value "true" on an EtcdMember or a data volume allows users to delete it.
 	AnnotationAllowDeletion = "etcd-operator.cozystack.io/allow-deletion"
@@ -115,7 +117,8 @@ const (
 	// ConditionDegraded is True when a member is broken, or when the cluster tolerates fewer failures than its size
 	// allows.
 	ConditionDegraded = "Degraded"
-	// ConditionRollingOut is present while a rollout holds a concurrency slot. Its time is when the slot was acquired.
+	// ConditionRollingOut is present while a rollout counts towards the operator's limit on concurrent rollouts. Its lastTransitionTime is
+	// when that began.
 	ConditionRollingOut = "RollingOut"
 	// ConditionSpareReady is True when the spare could replace a lost voter at once. It needs memberReplacement.spare.
 	ConditionSpareReady = "SpareReady"

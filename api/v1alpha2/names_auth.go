@@ -1,5 +1,5 @@
 package v1alpha2
 
-// ConditionAuthReady is True when authentication, users and roles match the spec. It is absent if the spec declares
-// none of them. ReasonAuthRequired applies when etcd requires credentials that are not configured.
+// ConditionAuthReady is True when authentication, users and roles match the spec. It is absent if the spec declares none of them. Its
+// reason is AuthRequiredNotConfigured if etcd requires credentials that the operator lacks.
 const ConditionAuthReady = "AuthReady"

@@ -14,8 +14,8 @@ const (
 	// AnnotationFirstSnapshot with the value "true" marks the snapshot that a schedule took as soon as its cluster had data. It does
 	// not count for keepLast.
 	AnnotationFirstSnapshot = "etcd-operator.cozystack.io/first-snapshot"
-	// AnnotationDefaultRetention with the value "true" marks a snapshot that a schedule took while it had the default retention. That
-	// retention deletes no others.
+	// AnnotationDefaultRetention with the value "true" marks a snapshot that a schedule took while it had the default retention. The
+	// default retention deletes only snapshots with this annotation.
 	AnnotationDefaultRetention = "etcd-operator.cozystack.io/default-retention"
 	// AnnotationCondemnedAt on an EtcdSnapshot of a schedule is the time when its deletionPolicy was set to Delete,
 	// because retention or the deletion of the schedule removes it. If the EtcdSnapshot is not deleted after that, its

@@ -4,9 +4,9 @@ package v1alpha2
 // spec requests no TLS.
 const ConditionTLSReady = "TLSReady"
 
-// AnnotationFormerClientCAs on an EtcdCluster defines whether members still trust former client CAs: those that the
-// source of certificates does not have any more. By default, members accept their clients until the CAs expire. With
-// the value FormerClientCAsDrop, they reject them immediately.
+// AnnotationFormerClientCAs on an EtcdCluster defines whether members still trust former client CAs: those that the source of certificates
+// does not have any more. By default, members accept their clients until the CAs expire. With the value "Drop", they reject them
+// immediately.
 const (
 	AnnotationFormerClientCAs = "etcd-operator.cozystack.io/former-client-cas"
 	FormerClientCAsDrop       = "Drop"

@@ -43,7 +43,7 @@ type S3Location struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^/?#@]+/?$')",message="endpoint must be a URL of scheme http or https without a path, for example https://s3.example.com:9000: the name of the bucket belongs in bucket, and a path in key"
 	Endpoint string `json:"endpoint"`
 
-	// Bucket is the name of an existing bucket. In s3://etcd/prod or etcd/prod, the part after the name goes before Key.
+	// Bucket is the name of an existing bucket. It may include a path, as in etcd/prod or s3://etcd/prod: prod/ is then put before key.
 	//
 	// +kubebuilder:validation:MinLength=3
 	// +kubebuilder:validation:MaxLength=63

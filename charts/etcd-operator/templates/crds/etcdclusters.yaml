@@ -724,8 +724,8 @@ spec:
               bootstrap:
                 description: 'Bootstrap defines the initial data of the cluster, for
                   example from a snapshot. It cannot be added or changed later, unless
-                  it has restore.orEmpty, or the cluster waits for a decision about
-                  its data. A standby can change restore.source, and restore.until
+                  it has restore.orEmpty, or the cluster waits for you to choose its
+                  initial data. A standby can change restore.source, and restore.until
                   while it has no data. Remove a snapshot from it once the cluster
                   has bootstrapped: otherwise, deleting and recreating the EtcdCluster
                   restores the old data again.'
@@ -735,9 +735,10 @@ spec:
                     properties:
                       orEmpty:
                         description: OrEmpty starts the cluster empty if the object
-                          store confirms that the prefix is empty. The same manifest
-                          then works for the first deployment and for disaster recovery.
-                          It can be added to a running cluster.
+                          store confirms that nothing is stored under the prefix in
+                          source. The same manifest then works for the first deployment
+                          and for disaster recovery. It can be added to a running
+                          cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
@@ -985,9 +986,9 @@ spec:
                             description: S3 is a location in an S3-compatible store.
                             properties:
                               bucket:
-                                description: Bucket is the name of an existing bucket.
-                                  In s3://etcd/prod or etcd/prod, the part after the
-                                  name goes before Key.
+                                description: 'Bucket is the name of an existing bucket.
+                                  It may include a path, as in etcd/prod or s3://etcd/prod:
+                                  prod/ is then put before key.'
                                 maxLength: 63
                                 minLength: 3
                                 type: string
@@ -1317,8 +1318,9 @@ spec:
               deletionProtection:
                 description: DeletionProtection makes the operator's admission policy
                   reject the deletion of this EtcdCluster. Without that policy, the
-                  volumes outlive a deletion, and a new cluster with this field waits
-                  for a decision instead of starting empty beside them.
+                  volumes outlive a deletion, and a new cluster with this field and
+                  the same name waits for you to choose its initial data, instead
+                  of starting empty.
                 type: boolean
               env:
                 description: Env are further environment variables of etcd, such as
@@ -1886,8 +1888,8 @@ spec:
                   heartbeatIntervalMilliseconds:
                     description: HeartbeatIntervalMilliseconds is how often the leader
                       sends heartbeats to the other members, in milliseconds. etcd
-                      advises about one round trip between members; three avoid the
-                      warning SlowNetwork. Default 100.
+                      advises about the round-trip time between members; three times
+                      that avoids the warning SlowNetwork. Default 100.
                     format: int32
                     maximum: 10000
                     minimum: 10
@@ -1960,8 +1962,9 @@ spec:
                   snapshotCount:
                     description: SnapshotCount is the number of committed transactions
                       after which etcd writes a snapshot to disk, and truncates its
-                      Raft log. Unset means 100 to 10000, so that the WAL fits the
-                      volume even with the largest requests.
+                      Raft log. If it is unset, the operator chooses between 100 and
+                      10000, so that the WAL fits the volume even with the largest
+                      requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -2056,8 +2059,8 @@ spec:
                   writes this field.'
                 properties:
                   cancel:
-                    description: Cancel cancels the request with this token, like
-                      its removal.
+                    description: Cancel cancels the recovery with this token, as removing
+                      spec.recovery does.
                     type: boolean
                   force:
                     description: Force recovers a cluster even if enough members could
@@ -2309,9 +2312,9 @@ spec:
                         description: S3 is a location in an S3-compatible store.
                         properties:
                           bucket:
-                            description: Bucket is the name of an existing bucket.
-                              In s3://etcd/prod or etcd/prod, the part after the name
-                              goes before Key.
+                            description: 'Bucket is the name of an existing bucket.
+                              It may include a path, as in etcd/prod or s3://etcd/prod:
+                              prod/ is then put before key.'
                             maxLength: 63
                             minLength: 3
                             type: string
@@ -2452,7 +2455,7 @@ spec:
                     description: |-
                       Token permits one recovery of one cluster, so that an old manifest never starts another one.
 
-                      After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
+                      After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is restore-<uid>-<number>, with the UID of the EtcdCluster and a higher number than in the last token, such as the seconds since 1970.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
@@ -3528,9 +3531,9 @@ spec:
               it.
             properties:
               ancestors:
-                description: 'Ancestors are the points at which the timeline in restoredFrom
-                  and its predecessors branched off, newest first. Internal: the operator''s
-                  record, not an API.'
+                description: 'Ancestors are the points of earlier timelines from which
+                  the one in restoredFrom was restored, directly or indirectly, newest
+                  first. Internal: the operator''s record, not an API.'
                 items:
                   description: ArchivePoint is a point in an archive that can be restored.
                   properties:
@@ -3544,7 +3547,7 @@ spec:
                       type: string
                     timeline:
                       description: Timeline is the ID of the etcd cluster that had
-                        this revision.
+                        this revision. Each recovery or restore starts a new timeline.
                       type: string
                   required:
                   - revision
@@ -3567,9 +3570,9 @@ spec:
                       type: string
                     description: 'Held lists the users, roles and passwords for which
                       a promoted standby keeps the primary''s state although spec.auth
-                      differs. Each value identifies the entry''s declaration at the
-                      promotion. The operator reconciles the entry once that declaration
-                      changes. Internal: the operator''s record, not an API.'
+                      differs. Each value identifies what spec.auth declared for the
+                      entry at the promotion. Once that changes, spec.auth applies
+                      to the entry. Internal: the operator''s record, not an API.'
                     type: object
                   keptOn:
                     description: KeptOn is true if the operator has enabled authentication
@@ -3674,8 +3677,9 @@ spec:
                       InPlace or NextPod.'
                     type: string
                   policyHash:
-                    description: 'PolicyHash identifies the spec of the autoscaler
-                      at that time. Internal: the operator''s record, not an API.'
+                    description: 'PolicyHash is a hash of the autoscaler''s spec when
+                      a recommendation was last applied or rolled back. Internal:
+                      the operator''s record, not an API.'
                     type: string
                   previous:
                     description: Previous is the recommendation that members return
@@ -3696,9 +3700,9 @@ spec:
                         type: boolean
                     type: object
                   resourcesHash:
-                    description: 'ResourcesHash identifies spec.resources at that
-                      time. It is unset once they have changed. Internal: the operator''s
-                      record, not an API.'
+                    description: 'ResourcesHash is a hash of spec.resources at the
+                      same time as policyHash. It is unset once spec.resources has
+                      changed. Internal: the operator''s record, not an API.'
                     type: string
                   time:
                     description: Time is when the operator last applied or rolled
@@ -3712,13 +3716,14 @@ spec:
                 properties:
                   archivePeriodSeconds:
                     description: ArchivePeriodSeconds is set while an archive keeps
-                      up with the cluster. The newest point is then about so old.
+                      up with the cluster. It is about the age of the newest point
+                      that can be restored.
                     format: int64
                     type: integer
                   promisedSeconds:
-                    description: PromisedSeconds is how old the newest point may get
-                      according to the strictest schedule, even if that is suspended.
-                      It stays after the last schedule is deleted.
+                    description: 'PromisedSeconds is the RPO of the strictest EtcdSnapshotSchedule,
+                      even a suspended one: how old the newest restorable point may
+                      get. It stays after the last schedule is deleted.'
                     format: int64
                     type: integer
                   restorableUntil:
@@ -3881,8 +3886,8 @@ spec:
                     description: Message describes the result.
                     type: string
                   revision:
-                    description: Revision at which the data, or its last page, was
-                      compared.
+                    description: Revision at which the data was compared. If it was
+                      compared in several key ranges, it is that of the last range.
                     format: int64
                     type: integer
                   snapshotsReceived:
@@ -3933,8 +3938,9 @@ spec:
                     type: string
                   type: array
                 description: CopiedFrom maps the ID of a member to the IDs of those
-                  whose database it may have copied. They count as one vote in comparisons,
-                  until a comparison ends with Agreed.
+                  whose database it may have copied. When the members' data is compared,
+                  a copy and its source count as one vote, until consistency.verdict
+                  is Agreed.
                 type: object
               corruptSince:
                 description: 'CorruptSince is when the operator first saw etcd''s
@@ -3955,7 +3961,7 @@ spec:
                 description: DefaultNetworkPolicy is true if the cluster admits only
                   its own namespace whenever clients need neither a certificate nor
                   a password. It is set at the bootstrap. Clusters that were taken
-                  over or have joined lack it, and a stored one may.
+                  over or have joined lack it, and so may those of an earlier release.
                 type: boolean
               externalEndpoints:
                 description: ExternalEndpoints are the addresses and ports at which
@@ -3974,9 +3980,10 @@ spec:
                     properties:
                       orEmpty:
                         description: OrEmpty starts the cluster empty if the object
-                          store confirms that the prefix is empty. The same manifest
-                          then works for the first deployment and for disaster recovery.
-                          It can be added to a running cluster.
+                          store confirms that nothing is stored under the prefix in
+                          source. The same manifest then works for the first deployment
+                          and for disaster recovery. It can be added to a running
+                          cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
@@ -4156,9 +4163,9 @@ spec:
                             description: S3 is a location in an S3-compatible store.
                             properties:
                               bucket:
-                                description: Bucket is the name of an existing bucket.
-                                  In s3://etcd/prod or etcd/prod, the part after the
-                                  name goes before Key.
+                                description: 'Bucket is the name of an existing bucket.
+                                  It may include a path, as in etcd/prod or s3://etcd/prod:
+                                  prod/ is then put before key.'
                                 maxLength: 63
                                 minLength: 3
                                 type: string
@@ -4341,8 +4348,8 @@ spec:
                 x-kubernetes-int-or-string: true
               heldUp:
                 description: HeldUp is true while a change is blocked on a node, a
-                  disk, a quota or manual action. Its concurrency slot is released
-                  meanwhile.
+                  disk, a quota or manual action. Meanwhile, it does not count towards
+                  the operator's limits on concurrent rollouts and replacements.
                 type: boolean
               highestRevision:
                 description: 'HighestRevision is an upper bound of the cluster''s
@@ -4364,8 +4371,8 @@ spec:
                       format: date-time
                       type: string
                     id:
-                      description: ID tells the entries of a kind apart, as the name
-                        of a replaced member does.
+                      description: ID distinguishes entries of the same kind. For
+                        a Replacement, it is the name of the replaced member.
                       type: string
                     kind:
                       description: Kind is Outage, QuorumGone, Replacement, Rollout,
@@ -4395,8 +4402,8 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               image:
-                description: Image is the last known good etcd image, once the operator's
-                  etcdImages has listed the version.
+                description: Image is the last known good etcd image. It is set once
+                  the value etcdImages of the operator's chart has listed the version.
                 type: string
               initialMembers:
                 description: 'InitialMembers are the names of the members that bootstrap
@@ -4465,8 +4472,8 @@ spec:
                       the join continues.
                     type: string
                   reached:
-                    description: 'Reached is spec.join.stage while that stage is complete.
-                      Own is final: no external member is left.'
+                    description: 'Reached equals spec.join.stage while that stage
+                      is complete. Own is final: no external member is left.'
                     enum:
                     - Learn
                     - Vote
@@ -4475,7 +4482,8 @@ spec:
                     type: string
                   revision:
                     description: Revision is a revision that the cluster has reached.
-                      A lower one reveals members that restarted without data.
+                      If members later report a lower one, they have restarted without
+                      their data.
                     format: int64
                     type: integer
                 type: object
@@ -4702,8 +4710,8 @@ spec:
                 description: Patches is the state of updateStrategy.patches.
                 properties:
                   deferredUntil:
-                    description: DeferredUntil is set after a rollback in another
-                      cluster.
+                    description: DeferredUntil is the time until which the patch is
+                      postponed, because another cluster has rolled it back.
                     format: date-time
                     type: string
                   failed:
@@ -4713,20 +4721,24 @@ spec:
                     description: Message describes the last run.
                     type: string
                   nextRun:
-                    description: NextRun is in the past while a run waits.
+                    description: NextRun is when the schedule is due next. It is in
+                      the past while a due run waits to start.
                     format: date-time
                     type: string
                   overdue:
-                    description: Overdue is true if a run expired although the cluster
-                      was ready for it.
+                    description: Overdue is true if a run was skipped because it did
+                      not start within an hour, although the cluster was ready for
+                      it.
                     type: boolean
                   rolledBackAt:
-                    description: RolledBackAt is set if it failed on a member.
+                    description: RolledBackAt is when the failed patch was rolled
+                      back. It is set only if the patch failed on a member.
                     format: date-time
                     type: string
                   specVersion:
-                    description: 'SpecVersion is the last spec.version with patches
-                      on. Internal: the operator''s record, not an API.'
+                    description: 'SpecVersion is the last value that spec.version
+                      had while updateStrategy.patches was set. Internal: the operator''s
+                      record, not an API.'
                     type: string
                   startedAt:
                     description: StartedAt is when a run chose the target.
@@ -4736,7 +4748,9 @@ spec:
                     description: Target is the patch being rolled out.
                     type: string
                   version:
-                    description: Version overrides an older patch in spec.version.
+                    description: Version is the etcd version that the schedule has
+                      chosen. It overrides spec.version if that is an older patch
+                      of the same minor version.
                     type: string
                 type: object
               peerTLSByDefault:
@@ -4787,8 +4801,9 @@ spec:
                           be missing.
                         type: boolean
                       group:
-                        description: Group names the members that had the same data,
-                          if that is disputed or wrong.
+                        description: Group names the members that had the same data
+                          as this copy. It is set only if the data is disputed or
+                          wrong.
                         type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
@@ -4806,8 +4821,10 @@ spec:
                         format: int64
                         type: integer
                       trust:
-                        description: Trust says whether the data is known to be right
-                          or wrong. It is unset if the data is unverified.
+                        description: 'Trust is what comparisons with other members
+                          have shown: Trusted, Disputed (no majority), or, for wrong
+                          data, GivenUp, Outvoted or CopyOfWrong. It is unset if the
+                          data is unverified.'
                         type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
@@ -4844,8 +4861,9 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   others:
-                    description: Others are the other copies, and the newest snapshots.
-                      The field problem marks those that cannot be used.
+                    description: Others are the copies besides the one in data, including
+                      the newest snapshots. Those that cannot be used have the field
+                      problem.
                     items:
                       description: RecoveryData is a copy of the data from which the
                         cluster can be re-bootstrapped.
@@ -4860,8 +4878,9 @@ spec:
                             may be missing.
                           type: boolean
                         group:
-                          description: Group names the members that had the same data,
-                            if that is disputed or wrong.
+                          description: Group names the members that had the same data
+                            as this copy. It is set only if the data is disputed or
+                            wrong.
                           type: string
                         kind:
                           description: Kind is Volume, Snapshot, Archive or Member.
@@ -4879,8 +4898,10 @@ spec:
                           format: int64
                           type: integer
                         trust:
-                          description: Trust says whether the data is known to be
-                            right or wrong. It is unset if the data is unverified.
+                          description: 'Trust is what comparisons with other members
+                            have shown: Trusted, Disputed (no majority), or, for wrong
+                            data, GivenUp, Outvoted or CopyOfWrong. It is unset if
+                            the data is unverified.'
                           type: string
                         writtenAt:
                           description: WrittenAt is when the copy last had every acknowledged
@@ -4917,14 +4938,14 @@ spec:
                         - Failed
                         type: string
                       successor:
-                        description: 'Successor is the first new member. A request
-                          moves it to status.recovery. Internal: the operator''s record,
-                          not an API.'
+                        description: 'Successor is the first new member. It moves
+                          to status.recovery when a recovery is requested. Internal:
+                          the operator''s record, not an API.'
                         properties:
                           beside:
-                            description: Beside is the PVC that the member shares
-                              with the previous data. It is unset if the member has
-                              its own PVC.
+                            description: Beside names the PVC of a previous member
+                              on which this member gets a directory, next to the previous
+                              data. It is unset if the member has its own PVC.
                             type: string
                           grant:
                             description: Grant permits the first start of etcd, in
@@ -5007,8 +5028,9 @@ spec:
                           be missing.
                         type: boolean
                       group:
-                        description: Group names the members that had the same data,
-                          if that is disputed or wrong.
+                        description: Group names the members that had the same data
+                          as this copy. It is set only if the data is disputed or
+                          wrong.
                         type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
@@ -5026,8 +5048,10 @@ spec:
                         format: int64
                         type: integer
                       trust:
-                        description: Trust says whether the data is known to be right
-                          or wrong. It is unset if the data is unverified.
+                        description: 'Trust is what comparisons with other members
+                          have shown: Trusted, Disputed (no majority), or, for wrong
+                          data, GivenUp, Outvoted or CopyOfWrong. It is unset if the
+                          data is unverified.'
                         type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
@@ -5043,9 +5067,8 @@ spec:
                     format: date-time
                     type: string
                   followsSpec:
-                    description: 'FollowsSpec is true for a request from spec.recovery:
-                      removing that field cancels it. The operator does not read this
-                      record. Internal: the operator''s record, not an API.'
+                    description: 'FollowsSpec is unused. A stored status may have
+                      it. Internal: the operator''s record, not an API.'
                     type: boolean
                   leaderVolume:
                     description: LeaderVolume is the PersistentVolumeClaim of the
@@ -5078,8 +5101,9 @@ spec:
                           be missing.
                         type: boolean
                       group:
-                        description: Group names the members that had the same data,
-                          if that is disputed or wrong.
+                        description: Group names the members that had the same data
+                          as this copy. It is set only if the data is disputed or
+                          wrong.
                         type: string
                       kind:
                         description: Kind is Volume, Snapshot, Archive or Member.
@@ -5097,8 +5121,10 @@ spec:
                         format: int64
                         type: integer
                       trust:
-                        description: Trust says whether the data is known to be right
-                          or wrong. It is unset if the data is unverified.
+                        description: 'Trust is what comparisons with other members
+                          have shown: Trusted, Disputed (no majority), or, for wrong
+                          data, GivenUp, Outvoted or CopyOfWrong. It is unset if the
+                          data is unverified.'
                         type: string
                       writtenAt:
                         description: WrittenAt is when the copy last had every acknowledged
@@ -5589,9 +5615,9 @@ spec:
                       operator''s record, not an API.'
                     properties:
                       beside:
-                        description: Beside is the PVC that the member shares with
-                          the previous data. It is unset if the member has its own
-                          PVC.
+                        description: Beside names the PVC of a previous member on
+                          which this member gets a directory, next to the previous
+                          data. It is unset if the member has its own PVC.
                         type: string
                       grant:
                         description: Grant permits the first start of etcd, in one
@@ -5737,15 +5763,18 @@ spec:
                   type: object
                 type: array
               requests:
-                description: 'Requests are what annotations have asked for. Internal:
-                  the operator''s record, not an API.'
+                description: 'Requests keeps the annotations restartedAt, skip-patches
+                  and allow-downgrade in force if they are removed. Internal: the
+                  operator''s record, not an API.'
                 properties:
                   downgrade:
-                    description: Downgrade is the minor version that members may go
-                      back to, until the spec asks for another one.
+                    description: Downgrade is the minor version, such as 3.6, that
+                      allow-downgrade has allowed. It is cleared when the spec asks
+                      for another one.
                     type: string
                   restartedAt:
-                    description: RestartedAt is a restart that is not finished.
+                    description: RestartedAt is the value of the annotation kubectl.kubernetes.io/restartedAt,
+                      until all members have restarted for it. It can be any string.
                     type: string
                   skippedPatches:
                     description: SkippedPatches is the last value of the annotation
@@ -5755,8 +5784,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   usedConsents:
-                    description: UsedConsents are the values that the annotation allow-downgrade
-                      has had.
+                    description: UsedConsents are the last values of the annotation
+                      allow-downgrade that have allowed a downgrade. They allow no
+                      further one.
                     items:
                       type: string
                     type: array
@@ -5776,7 +5806,7 @@ spec:
                     type: string
                   timeline:
                     description: Timeline is the ID of the etcd cluster that had this
-                      revision.
+                      revision. Each recovery or restore starts a new timeline.
                     type: string
                 required:
                 - revision
@@ -5886,7 +5916,8 @@ spec:
                       own and without data, before any member is restarted.'
                     properties:
                       image:
-                        description: Image is the checked entry of etcdImages.
+                        description: Image is the etcd image that was checked, if
+                          it comes from the value etcdImages of the operator's chart.
                         type: string
                       imageFailed:
                         description: 'ImageFailed is true if the kubelet could not
@@ -6062,7 +6093,8 @@ spec:
               spreadWithNodeAffinity:
                 description: SpreadWithNodeAffinity is true if a node affinity alone
                   does not disable the default spreading of members. It is set when
-                  the cluster is created. A stored cluster may lack it.
+                  the cluster is created. Clusters of an earlier release may lack
+                  it.
                 type: boolean
               standby:
                 description: Standby says how far a standby has followed its archive.
@@ -6075,9 +6107,9 @@ spec:
                     description: Comparison is how the standby differs from its primary.
                     properties:
                       ancestors:
-                        description: 'Ancestors are the points at which the followed
-                          timeline and its predecessors branched off. Internal: the
-                          operator''s record, not an API.'
+                        description: 'Ancestors are the points of earlier timelines
+                          from which that timeline was restored, directly or indirectly.
+                          Internal: the operator''s record, not an API.'
                         items:
                           description: ArchivePoint is a point in an archive that
                             can be restored.
@@ -6094,7 +6126,8 @@ spec:
                               type: string
                             timeline:
                               description: Timeline is the ID of the etcd cluster
-                                that had this revision.
+                                that had this revision. Each recovery or restore starts
+                                a new timeline.
                               type: string
                           required:
                           - revision
@@ -6115,10 +6148,11 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       newer:
-                        description: Newer are the ends of other timelines in the
-                          archive, with later writes that the standby lacks. Once
-                          spec.standby is removed, timelines in the EtcdSnapshots
-                          of this cluster count too.
+                        description: Newer has the last point of each timeline (etcd
+                          cluster ID) that is newer than the one the standby follows,
+                          as after a restore of the primary. The standby lacks their
+                          writes. They are found in the archive and, once spec.standby
+                          is removed, also in the EtcdSnapshots of this cluster.
                         items:
                           description: ArchivePoint is a point in an archive that
                             can be restored.
@@ -6135,7 +6169,8 @@ spec:
                               type: string
                             timeline:
                               description: Timeline is the ID of the etcd cluster
-                                that had this revision.
+                                that had this revision. Each recovery or restore starts
+                                a new timeline.
                               type: string
                           required:
                           - revision
@@ -6148,8 +6183,9 @@ spec:
                           not serve the primary's clients, and how to fix that.
                         type: string
                       since:
-                        description: 'Since is when the followed timeline began. Internal:
-                          the operator''s record, not an API.'
+                        description: 'Since is when the timeline (etcd cluster ID)
+                          that the standby follows began. Internal: the operator''s
+                          record, not an API.'
                         format: date-time
                         type: string
                     type: object
@@ -6166,7 +6202,8 @@ spec:
                     description: Message says why the standby cannot follow.
                     type: string
                   reached:
-                    description: Reached is the newest point that the standby has.
+                    description: Reached is the newest point of the primary's archive
+                      that the standby has applied.
                     properties:
                       revision:
                         description: Revision is the last revision that the point
@@ -6180,7 +6217,7 @@ spec:
                         type: string
                       timeline:
                         description: Timeline is the ID of the etcd cluster that had
-                          this revision.
+                          this revision. Each recovery or restore starts a new timeline.
                         type: string
                     required:
                     - revision
@@ -6373,8 +6410,9 @@ spec:
                       heartbeatIntervalMilliseconds:
                         description: HeartbeatIntervalMilliseconds is how often the
                           leader sends heartbeats to the other members, in milliseconds.
-                          etcd advises about one round trip between members; three
-                          avoid the warning SlowNetwork. Default 100.
+                          etcd advises about the round-trip time between members;
+                          three times that avoids the warning SlowNetwork. Default
+                          100.
                         format: int32
                         maximum: 10000
                         minimum: 10
@@ -6448,8 +6486,9 @@ spec:
                       snapshotCount:
                         description: SnapshotCount is the number of committed transactions
                           after which etcd writes a snapshot to disk, and truncates
-                          its Raft log. Unset means 100 to 10000, so that the WAL
-                          fits the volume even with the largest requests.
+                          its Raft log. If it is unset, the operator chooses between
+                          100 and 10000, so that the WAL fits the volume even with
+                          the largest requests.
                         format: int64
                         minimum: 1
                         type: integer
@@ -7365,8 +7404,8 @@ spec:
                         type: string
                       unfitForNewMembers:
                         description: 'UnfitForNewMembers is true if a certificate
-                          names only the current members. Internal: the operator''s
-                          record, not an API.'
+                          names only the current members, so that a new member could
+                          not use it. Internal: the operator''s record, not an API.'
                         type: boolean
                     type: object
                   peer:
@@ -7458,8 +7497,8 @@ spec:
                         type: string
                       unfitForNewMembers:
                         description: 'UnfitForNewMembers is true if a certificate
-                          names only the current members. Internal: the operator''s
-                          record, not an API.'
+                          names only the current members, so that a new member could
+                          not use it. Internal: the operator''s record, not an API.'
                         type: boolean
                     type: object
                 type: object

@@ -1130,8 +1130,8 @@ spec:
                 maxLength: 253
                 type: string
               clientsFreed:
-                description: ClientsFreed says when the operator has restarted the
-                  member, so that its clients connect to others.
+                description: ClientsFreed records when the operator restarted the
+                  member to make its clients connect to other members.
                 properties:
                   start:
                     description: Start is the value of spec.start that requested the
@@ -1461,8 +1461,8 @@ spec:
                   heartbeatIntervalMilliseconds:
                     description: HeartbeatIntervalMilliseconds is how often the leader
                       sends heartbeats to the other members, in milliseconds. etcd
-                      advises about one round trip between members; three avoid the
-                      warning SlowNetwork. Default 100.
+                      advises about the round-trip time between members; three times
+                      that avoids the warning SlowNetwork. Default 100.
                     format: int32
                     maximum: 10000
                     minimum: 10
@@ -1535,8 +1535,9 @@ spec:
                   snapshotCount:
                     description: SnapshotCount is the number of committed transactions
                       after which etcd writes a snapshot to disk, and truncates its
-                      Raft log. Unset means 100 to 10000, so that the WAL fits the
-                      volume even with the largest requests.
+                      Raft log. If it is unset, the operator chooses between 100 and
+                      10000, so that the WAL fits the volume even with the largest
+                      requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -1679,8 +1680,10 @@ spec:
                   is restored from.
                 properties:
                   access:
-                    description: Access says who may use the restored data. Unset
-                      means the users and passwords in the data.
+                    description: 'Access changes authentication in the restored data:
+                      Root turns it on, with the root password that the operator knows,
+                      and Everyone turns it off. Unset keeps the users and passwords
+                      in the data.'
                     enum:
                     - Root
                     - Everyone
@@ -1767,8 +1770,8 @@ spec:
                     format: int64
                     type: integer
                   orEmpty:
-                    description: OrEmpty is true if the member starts empty when the
-                      prefix is empty.
+                    description: OrEmpty is true if the member starts empty when nothing
+                      is stored under the prefix in source.
                     type: boolean
                   prepared:
                     description: Prepared is true if a recovery has restored the data
@@ -2000,9 +2003,9 @@ spec:
                         description: S3 is a location in an S3-compatible store.
                         properties:
                           bucket:
-                            description: Bucket is the name of an existing bucket.
-                              In s3://etcd/prod or etcd/prod, the part after the name
-                              goes before Key.
+                            description: 'Bucket is the name of an existing bucket.
+                              It may include a path, as in etcd/prod or s3://etcd/prod:
+                              prod/ is then put before key.'
                             maxLength: 63
                             minLength: 3
                             type: string
@@ -2776,8 +2779,8 @@ spec:
                       in one word. It is empty if it was.
                     type: string
                   request:
-                    description: Request names the EtcdDefrag, like the annotation
-                      etcd-operator.cozystack.io/defrag.
+                    description: Request is the name and the UID of the EtcdDefrag,
+                      as "name/uid".
                     type: string
                   startedAt:
                     description: StartedAt is when etcd got the request. It is unset
@@ -2816,8 +2819,8 @@ spec:
                       operator''s record, not an API.'
                     type: boolean
                   reason:
-                    description: Reason is one of the failures that are defined in
-                      this package, for example DataLost.
+                    description: Reason is the kind of failure in one word, for example
+                      DataLost.
                     type: string
                   restartCount:
                     description: 'RestartCount of the etcd container when Times was

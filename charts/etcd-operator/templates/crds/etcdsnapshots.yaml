@@ -327,9 +327,9 @@ spec:
                     description: S3 is a location in an S3-compatible store.
                     properties:
                       bucket:
-                        description: Bucket is the name of an existing bucket. In
-                          s3://etcd/prod or etcd/prod, the part after the name goes
-                          before Key.
+                        description: 'Bucket is the name of an existing bucket. It
+                          may include a path, as in etcd/prod or s3://etcd/prod: prod/
+                          is then put before key.'
                         maxLength: 63
                         minLength: 3
                         type: string
@@ -553,7 +553,8 @@ spec:
               acceptedAt:
                 description: AcceptedAt is when the operator first saw the EtcdSnapshot,
                   by the operator's own clock. activeDeadlineSeconds counts from it.
-                  Time spent queued for a concurrency slot is added to it.
+                  It moves forward by the time spent waiting for the operator's limit
+                  on concurrent snapshots.
                 format: date-time
                 type: string
               artifact:
@@ -703,7 +704,8 @@ spec:
                 x-kubernetes-list-type: map
               heldUp:
                 description: HeldUp is true while a snapshot Job is blocked on a node,
-                  a disk or a quota. Its concurrency slot is released meanwhile.
+                  a disk or a quota. Meanwhile, it does not count towards the operator's
+                  limit on concurrent snapshots.
                 type: boolean
               lastAttemptEndedAt:
                 description: 'LastAttemptEndedAt is when the last attempt failed.
@@ -798,8 +800,9 @@ spec:
                     - Inconclusive
                     type: string
                   proof:
-                    description: Proof compares the archive of a continuous backup
-                      with this snapshot. It does not change the outcome.
+                    description: Proof says whether replaying the archive of a continuous
+                      backup on an earlier snapshot reproduces this one. It does not
+                      change the outcome.
                     properties:
                       message:
                         description: Message describes the result.

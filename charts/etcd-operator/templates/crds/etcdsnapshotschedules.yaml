@@ -120,7 +120,7 @@ spec:
                 type: string
               continuous:
                 description: Continuous also archives every change under <prefix>/archive/,
-                  for point-in-time recovery. {} is enough.
+                  for point-in-time recovery. {} turns it on with the defaults.
                 properties:
                   period:
                     description: 'Period is how long the archiver collects changes
@@ -353,9 +353,9 @@ spec:
                     description: S3 is a location in an S3-compatible store.
                     properties:
                       bucket:
-                        description: Bucket is the name of an existing bucket. In
-                          s3://etcd/prod or etcd/prod, the part after the name goes
-                          before Key.
+                        description: 'Bucket is the name of an existing bucket. It
+                          may include a path, as in etcd/prod or s3://etcd/prod: prod/
+                          is then put before key.'
                         maxLength: 63
                         minLength: 3
                         type: string
@@ -721,7 +721,7 @@ spec:
                         type: string
                       timeline:
                         description: Timeline is the ID of the etcd cluster that had
-                          this revision.
+                          this revision. Each recovery or restore starts a new timeline.
                         type: string
                     required:
                     - revision
@@ -748,7 +748,8 @@ spec:
                               type: string
                             timeline:
                               description: Timeline is the ID of the etcd cluster
-                                that had this revision.
+                                that had this revision. Each recovery or restore starts
+                                a new timeline.
                               type: string
                           required:
                           - revision
@@ -818,9 +819,9 @@ spec:
                     - outcome
                     type: object
                   prunedFor:
-                    description: 'PrunedFor is a digest of the oldest snapshots when
-                      the archive was last pruned. Internal: the operator''s record,
-                      not an API.'
+                    description: 'PrunedFor is a digest of the snapshots that were
+                      the oldest at the last pruning. The archive is pruned again
+                      when it changes. Internal: the operator''s record, not an API.'
                     type: string
                   restorableSince:
                     description: RestorableSince is the earliest time of this timeline
@@ -838,9 +839,9 @@ spec:
                 type: object
               defaultKeepLast:
                 description: DefaultKeepLast is how many snapshots are kept although
-                  spec.retention is unset. It is set for a schedule without a destination,
-                  unless that has kept all snapshots before, or finds snapshots that
-                  were taken with another retention.
+                  spec.retention is unset. It is set only for a schedule without a
+                  destination, and not if the schedule has kept all snapshots so far,
+                  or has snapshots that were taken under another retention.
                 format: int32
                 type: integer
               expectedSince:
