@@ -140,6 +140,9 @@ const (
 	// ConditionUpgradeReady is present while the spec requests another minor version of etcd. It is True when all checks
 	// in status.rollout.checks have passed. If it is False, its message names the failed ones.
 	ConditionUpgradeReady = "UpgradeReady"
+	// ConditionAuthReady is True when authentication, users and roles match the spec. It is absent if the spec declares none of them. Its
+	// reason is AuthRequiredNotConfigured if etcd requires credentials that the operator lacks.
+	ConditionAuthReady = "AuthReady"
 	// ConditionJoined (EtcdMember) is True once the member votes, and the operator has recorded its member ID and its volume.
 	ConditionJoined = "Joined"
 	// ConditionVersionDrifted (EtcdMember) is True when the Pod runs another version than the spec requests.
