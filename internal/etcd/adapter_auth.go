@@ -88,29 +88,6 @@ func (c *client) AddUser(ctx context.Context, name string, password Secret) erro
 	})
 }
 
-// Check returns an error if etcd cannot grant the permission.
-func (p Permission) Check() error {
-	if _, known := permissionTypes[p.Access]; !known {
-		return fmt.Errorf("unknown access %q", p.Access)
-	}
-	emptyRange := p.RangeEnd != "" && p.RangeEnd != openEnd && p.Key >= p.RangeEnd
-	if p.Key == "" || emptyRange {
-		return fmt.Errorf("%w: from %q to %q", ErrBadRange, p.Key, p.RangeEnd)
-	}
-	return nil
-}
-
-// CheckPassword returns an error if etcd cannot accept the password.
-func CheckPassword(password Secret) error {
-	if n := len(password.Reveal()); n == 0 || n > MaxPasswordLength {
-		return fmt.Errorf("%w: it has %d bytes instead of 1 to %d", ErrBadPassword, n, MaxPasswordLength)
-	}
-	if !utf8.ValidString(password.Reveal()) { // protobuf does not encode it
-		return fmt.Errorf("%w: it is not valid UTF-8", ErrBadPassword)
-	}
-	return nil
-}
-
 // ChangePassword implements AuthClient.
 func (c *client) ChangePassword(ctx context.Context, name string, password Secret) error {
 	if err := CheckPassword(password); err != nil {
@@ -218,4 +195,27 @@ func (c *client) RevokePermission(ctx context.Context, role string, p Permission
 		_, err := etcd.RoleRevokePermission(ctx, role, p.Key, p.RangeEnd)
 		return err
 	})
+}
+
+// Check returns an error if etcd cannot grant the permission.
+func (p Permission) Check() error {
+	if _, known := permissionTypes[p.Access]; !known {
+		return fmt.Errorf("unknown access %q", p.Access)
+	}
+	emptyRange := p.RangeEnd != "" && p.RangeEnd != openEnd && p.Key >= p.RangeEnd
+	if p.Key == "" || emptyRange {
+		return fmt.Errorf("%w: from %q to %q", ErrBadRange, p.Key, p.RangeEnd)
+	}
+	return nil
+}
+
+// CheckPassword returns an error if etcd cannot accept the password.
+func CheckPassword(password Secret) error {
+	if n := len(password.Reveal()); n == 0 || n > MaxPasswordLength {
+		return fmt.Errorf("%w: it has %d bytes instead of 1 to %d", ErrBadPassword, n, MaxPasswordLength)
+	}
+	if !utf8.ValidString(password.Reveal()) { // protobuf does not encode it
+		return fmt.Errorf("%w: it is not valid UTF-8", ErrBadPassword)
+	}
+	return nil
 }

@@ -227,3 +227,18 @@ func Advice(v Version) string {
 	return fmt.Sprintf("etcd %s lacks important fixes: the first version with all of them is %s.%d",
 		v, v.MinorString(), Minors[i].AdvisedPatch)
 }
+
+// MinorOf returns MAJOR.MINOR of a version.
+func MinorOf(version string) string {
+	v, ok := ParseReported(version)
+	if !ok {
+		return ""
+	}
+	return v.MinorString()
+}
+
+// IsOlder35 reports whether version is etcd 3.5.x with x below patch.
+func IsOlder35(version string, patch int) bool {
+	v, ok := ParseReported(version)
+	return ok && v.Major == 3 && v.Minor == 5 && v.Patch < patch
+}

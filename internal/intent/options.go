@@ -116,9 +116,9 @@ func OptionFlags(o *v1alpha2.EtcdOptions, version string) []string {
 // name returns the name of the flag in a version of etcd, or an empty string if that version does not have it.
 func (o Option) name(version string) string {
 	switch {
-	case IsOlder35(version, firstPatches[o.Field]):
+	case etcdversion.IsOlder35(version, firstPatches[o.Field]):
 		return ""
-	case MinorOf(version) != "3.5" || o.prefixIn35 == "":
+	case etcdversion.MinorOf(version) != "3.5" || o.prefixIn35 == "":
 		return o.Flag
 	case o.prefixIn35 == absent:
 		return ""
@@ -164,7 +164,7 @@ func MinPingInterval(o *v1alpha2.EtcdOptions) time.Duration {
 // TunedFlags returns the flags that follow from the version and from the users' options.
 func TunedFlags(version string, o *v1alpha2.EtcdOptions) []string {
 	flags := OptionFlags(o, version)
-	if flag, known := minorFlags[MinorOf(version)]; known && !IsOlder35(version, 5) { // 3.5.0 to 3.5.4 would not start with it
+	if flag, known := minorFlags[etcdversion.MinorOf(version)]; known && !etcdversion.IsOlder35(version, 5) { // 3.5.0 to 3.5.4 would not start with it
 		flags = append(flags, flag)
 	}
 	return flags
@@ -176,21 +176,6 @@ var minorFlags = map[string]string{
 	"3.5": "--experimental-compact-hash-check-enabled=true",
 	"3.6": "--feature-gates=CompactHashCheck=true",
 	"3.7": "--feature-gates=CompactHashCheck=true",
-}
-
-// MinorOf returns MAJOR.MINOR of a version.
-func MinorOf(version string) string {
-	v, ok := etcdversion.ParseReported(version)
-	if !ok {
-		return ""
-	}
-	return v.MinorString()
-}
-
-// IsOlder35 reports whether version is etcd 3.5.x with x below patch.
-func IsOlder35(version string, patch int) bool {
-	v, ok := etcdversion.ParseReported(version)
-	return ok && v.Major == 3 && v.Minor == 5 && v.Patch < patch
 }
 
 // SetOption sets one field from the value of its flag. It reports whether that was possible, and changes nothing otherwise.

@@ -38,7 +38,7 @@ func RecordRequests(c *v1alpha2.EtcdCluster) *v1alpha2.RecordedRequests {
 		}
 	}
 	if mayDowngradeTo(c, c.Spec.Version) {
-		next.Downgrade = MinorOf(c.Spec.Version)
+		next.Downgrade = etcdversion.MinorOf(c.Spec.Version)
 	}
 	if consent := unusedConsent(c, c.Spec.Version); consent != "" {
 		next.UsedConsents = appendLimited(next.UsedConsents, consent)
@@ -89,7 +89,7 @@ func SkippedPatches(c *v1alpha2.EtcdCluster) (versions []string) {
 // MissingConsent returns the value for the annotation allow-downgrade that c needs before its members go back to a version, or "" if it
 // needs none. Helm and Flux roll a release back for any of its objects, long after etcd's upgrade has finished.
 func MissingConsent(c *v1alpha2.EtcdCluster, version string) string {
-	if c.Status.Template == nil || !etcdversion.IsOlder(MinorOf(version), MinorOf(c.Status.Template.Version)) || mayDowngradeTo(c, version) {
+	if c.Status.Template == nil || !etcdversion.IsOlder(etcdversion.MinorOf(version), etcdversion.MinorOf(c.Status.Template.Version)) || mayDowngradeTo(c, version) {
 		return ""
 	}
 	consent := version
@@ -100,7 +100,7 @@ func MissingConsent(c *v1alpha2.EtcdCluster, version string) string {
 }
 
 func mayDowngradeTo(c *v1alpha2.EtcdCluster, version string) bool {
-	minor, rollout := MinorOf(version), c.Status.Rollout
+	minor, rollout := etcdversion.MinorOf(version), c.Status.Rollout
 	hasBegun := rollout != nil && rollout.Downgrade != nil && rollout.Downgrade.Target == minor
 	return hasBegun || recordedRequests(c).Downgrade == minor || unusedConsent(c, version) != ""
 }
@@ -112,7 +112,7 @@ var consentForm = regexp.MustCompile(`^v?(\d+\.\d+)\b.{0,64}$`)
 func unusedConsent(c *v1alpha2.EtcdCluster, version string) string {
 	consent := c.Annotations[v1alpha2.AnnotationAllowDowngrade]
 	found := consentForm.FindStringSubmatch(consent)
-	if found == nil || found[1] != MinorOf(version) || slices.Contains(recordedRequests(c).UsedConsents, consent) {
+	if found == nil || found[1] != etcdversion.MinorOf(version) || slices.Contains(recordedRequests(c).UsedConsents, consent) {
 		return ""
 	}
 	return consent

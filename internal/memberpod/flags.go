@@ -129,7 +129,7 @@ func LogLimitsOf(pod *corev1.Pod) LogLimits {
 		return n
 	}
 	count, trim := cmp.Or(number(snapshotCountFlag), intent.EtcdSnapshotCount), int64(intent.EtcdTrimInterval)
-	if intent.MinorOf(VersionOf(pod)) == "3.5" {
+	if etcdversion.MinorOf(VersionOf(pod)) == "3.5" {
 		count = cmp.Or(number(snapshotCountFlag), intent.Etcd35SnapshotCount)
 		trim = count
 	}

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/memberpod"
@@ -140,7 +141,7 @@ const firstPatchWithLivez = 11
 // aliveProbe returns a probe that checks only whether etcd is alive. period and timeout are in seconds.
 func aliveProbe(m *v1alpha2.EtcdMember, period, timeout, failures int32) *corev1.Probe {
 	p := probe("/livez", period, timeout, failures)
-	if intent.IsOlder35(m.Spec.Version, firstPatchWithLivez) {
+	if etcdversion.IsOlder35(m.Spec.Version, firstPatchWithLivez) {
 		p.ProbeHandler = corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: p.HTTPGet.Port}}
 	}
 	return p
@@ -167,7 +168,7 @@ func NeedsLongerProbe(m *v1alpha2.EtcdMember, pod *corev1.Pod, inUse int64) bool
 // readinessProbe returns a probe that fails for learners (since etcd 3.5.19), for corrupt members and, through its timeout, without a
 // quorum. It does not fail if the database is full, unless etcd has only /health.
 func readinessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
-	if intent.IsOlder35(m.Spec.Version, firstPatchWithLivez) {
+	if etcdversion.IsOlder35(m.Spec.Version, firstPatchWithLivez) {
 		return probe("/health", 1, 3, 3)
 	}
 	return probe("/readyz", 1, 3, 3)

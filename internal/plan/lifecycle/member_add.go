@@ -117,36 +117,6 @@ func IsCaughtUp(applied, leader uint64) bool {
 	return applied+MaxLag >= leader && applied*10 >= leader*9
 }
 
-// AwaitProtection keeps the first members from being created until the root credentials are recorded, or their NetworkPolicy exists.
-func AwaitProtection(c model.Cluster) (model.Decision, bool) {
-	switch {
-	case c.RootUnprepared:
-		return model.WaitFor(reasons.AuthPending, "members cannot start until authentication is set up: "+c.AuthPendingReason,
-			progress.RepairDelay)
-	case c.PolicyRefusal != "":
-		return model.WaitFor(reasons.ObjectRefused,
-			"members cannot start without a NetworkPolicy, because clients need neither a certificate nor "+
-				"a password: "+c.PolicyRefusal+"; to start without one, set spec.exposeWithoutAuthentication", progress.RepairDelay)
-	case c.PolicyPending:
-		return model.WaitFor(reasons.ApplyingObjects, "waiting for the NetworkPolicy, before the first member starts", progress.RetryDelay)
-	}
-	return model.NoDecision()
-}
-
-// AwaitTrustedCAs keeps the later rules from creating or changing members until the CAs that they have to trust are known.
-func AwaitTrustedCAs(c model.Cluster) (model.Decision, bool) {
-	// The successor of a recovery already has a CA bundle. Later changes of spec.tls roll out normally.
-	hasSuccessor := c.Recovery.Phase == model.RecoveryForming
-	if !c.TrustUnknown || hasSuccessor {
-		return model.NoDecision()
-	}
-	cause := "; see the TLSReady condition"
-	if c.TLSProblem != "" {
-		cause = ": " + c.TLSProblem
-	}
-	return model.WaitFor(reasons.AwaitingCertificates, "waiting for the members' certificates"+cause, progress.RepairDelay)
-}
-
 // newMemberStep returns the step that creates one more member. It reuses no volume during a recovery, which may need that volume as a
 // source.
 func newMemberStep(c model.Cluster) model.Step {

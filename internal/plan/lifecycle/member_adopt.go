@@ -5,8 +5,6 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/model"
-	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/plan/safety"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
@@ -78,58 +76,6 @@ func GrantLateMember(c model.Cluster) (model.Decision, bool) {
 		fmt.Sprintf("%s has never served: allowing it to start once on an empty volume", m.Name))
 }
 
-// RemoveUnknownMember handles an entry of etcd's member list that has no EtcdMember. It removes the entry only if the operator once added
-// that member, and its volume is gone.
-func RemoveUnknownMember(c model.Cluster) (model.Decision, bool) {
-	if len(c.UnknownMembers) == 0 {
-		return model.NoDecision()
-	}
-	s := c.UnknownMembers[0]
-	id := fmt.Sprintf("%x (%s)", s.ID, s.PeerURL)
-	switch {
-	case s.External:
-		return model.Stall(reasons.UnknownMember,
-			fmt.Sprintf("etcd still lists the external member %s, but spec.join was removed: set it again, or "+
-				"run etcd-migrate join with --finish or --undo", id))
-	case s.Member == "":
-		return model.Stall(reasons.UnknownMember,
-			fmt.Sprintf("etcd lists member %s, which has no EtcdMember and was not created by this operator: "+
-				"the membership is not changed until you remove it from etcd (etcdctl member remove)", id))
-	case awaitsRemains(c, s):
-		return model.WaitFor(reasons.UnknownMember,
-			fmt.Sprintf("etcd lists member %s, which has no EtcdMember: waiting until its Pod and volume are gone", id), progress.RetryDelay)
-	case s.Name != "" && !s.Learner && c.ManualReplacement:
-		return model.Stall(reasons.UnknownMember, fmt.Sprintf("etcd lists member %s, whose EtcdMember and volume are gone: "+
-			"remove it from etcd, or set spec.memberReplacement.mode to Automatic", id))
-	}
-	if refusal := safety.MayRemove(c, s.AsMember()); !refusal.Allowed() {
-		return model.WaitForInvariant(reasons.RemovalRefused,
-			fmt.Sprintf("cannot remove member %s, whose EtcdMember and volume are gone: %s", id, refusal), refusal, progress.RetryDelay)
-	}
-	return model.AskEtcd(model.RemoveUnknownMember{ID: s.ID}, reasons.RemovingStranger,
-		fmt.Sprintf("removing member %s from etcd: its EtcdMember and volume are gone", id))
-}
-
-// awaitsRemains reports whether the removal of s from etcd must wait until its Pod or volume is gone. A learner's Pod is ignored: on a dead
-// node, it would block all repairs.
-func awaitsRemains(c model.Cluster, s model.UnknownMember) bool {
-	return s.Remains && (!s.Learner || slices.ContainsFunc(c.Orphans, func(o model.Orphan) bool { return o.Member == s.Member }))
-}
-
-// DeleteExpiredVolumes deletes a volume that was set aside for KeepSetAsideFor, but only while the cluster has all desired voters.
-func DeleteExpiredVolumes(c model.Cluster) (model.Decision, bool) {
-	if c.Count(model.IsVoter) < c.Want {
-		return model.NoDecision()
-	}
-	for _, a := range c.SetAside {
-		if a.Since >= c.KeepSetAsideFor {
-			return model.TakeStep(model.DropVolume{Volume: a.Volume}, reasons.DeletingVolume,
-				fmt.Sprintf("deleting PVC %s: it was set aside (taken out of use) more than %s ago", a.Volume, c.KeepSetAsideFor))
-		}
-	}
-	return model.NoDecision()
-}
-
 // RecordMembers writes the member ID and the volume of a member that responds into its EtcdMember's status, and later also that it votes.
 func RecordMembers(c model.Cluster) (model.Decision, bool) {
 	m, ok := c.FirstMember(func(m model.Member) bool {
@@ -142,19 +88,4 @@ func RecordMembers(c model.Cluster) (model.Decision, bool) {
 	}
 	return model.TakeStep(model.RecordMember{Member: m.Ref(), Voter: m.Role == model.Voter}, reasons.RecordingMember,
 		fmt.Sprintf("recording the volume of %s and its member ID %x", m.Name, m.ID))
-}
-
-// EnsureVolumeRetention corrects the owner reference of a volume, which decides whether the volume is deleted with the cluster. It comes
-// before members are recorded, and so before the client Service exists: the cluster may be deleted at any moment.
-func EnsureVolumeRetention(c model.Cluster) (model.Decision, bool) {
-	if len(c.WrongOwners) == 0 {
-		return model.NoDecision()
-	}
-	o := c.WrongOwners[0]
-	if o.Retain {
-		return model.TakeStep(model.SetVolumeRetention(o), reasons.RetainingVolume,
-			fmt.Sprintf("marking PVC %s to be kept when the cluster is deleted", o.Volume))
-	}
-	return model.TakeStep(model.SetVolumeRetention(o), reasons.OwningVolume,
-		fmt.Sprintf("marking PVC %s to be deleted with the cluster", o.Volume))
 }

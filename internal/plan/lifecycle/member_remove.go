@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/model"
@@ -175,4 +176,42 @@ func reportRefusedCleanup(c model.Cluster) (model.Decision, bool) {
 		}
 	}
 	return model.NoDecision()
+}
+
+// RemoveUnknownMember handles an entry of etcd's member list that has no EtcdMember. It removes the entry only if the operator once added
+// that member, and its volume is gone.
+func RemoveUnknownMember(c model.Cluster) (model.Decision, bool) {
+	if len(c.UnknownMembers) == 0 {
+		return model.NoDecision()
+	}
+	s := c.UnknownMembers[0]
+	id := fmt.Sprintf("%x (%s)", s.ID, s.PeerURL)
+	switch {
+	case s.External:
+		return model.Stall(reasons.UnknownMember,
+			fmt.Sprintf("etcd still lists the external member %s, but spec.join was removed: set it again, or "+
+				"run etcd-migrate join with --finish or --undo", id))
+	case s.Member == "":
+		return model.Stall(reasons.UnknownMember,
+			fmt.Sprintf("etcd lists member %s, which has no EtcdMember and was not created by this operator: "+
+				"the membership is not changed until you remove it from etcd (etcdctl member remove)", id))
+	case awaitsRemains(c, s):
+		return model.WaitFor(reasons.UnknownMember,
+			fmt.Sprintf("etcd lists member %s, which has no EtcdMember: waiting until its Pod and volume are gone", id), progress.RetryDelay)
+	case s.Name != "" && !s.Learner && c.ManualReplacement:
+		return model.Stall(reasons.UnknownMember, fmt.Sprintf("etcd lists member %s, whose EtcdMember and volume are gone: "+
+			"remove it from etcd, or set spec.memberReplacement.mode to Automatic", id))
+	}
+	if refusal := safety.MayRemove(c, s.AsMember()); !refusal.Allowed() {
+		return model.WaitForInvariant(reasons.RemovalRefused,
+			fmt.Sprintf("cannot remove member %s, whose EtcdMember and volume are gone: %s", id, refusal), refusal, progress.RetryDelay)
+	}
+	return model.AskEtcd(model.RemoveUnknownMember{ID: s.ID}, reasons.RemovingStranger,
+		fmt.Sprintf("removing member %s from etcd: its EtcdMember and volume are gone", id))
+}
+
+// awaitsRemains reports whether the removal of s from etcd must wait until its Pod or volume is gone. A learner's Pod is ignored: on a dead
+// node, it would block all repairs.
+func awaitsRemains(c model.Cluster, s model.UnknownMember) bool {
+	return s.Remains && (!s.Learner || slices.ContainsFunc(c.Orphans, func(o model.Orphan) bool { return o.Member == s.Member }))
 }

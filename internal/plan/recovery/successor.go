@@ -16,33 +16,6 @@ const (
 	placementTimeout = 2 * time.Minute
 )
 
-// ContainerFailure is the failure of a container that prepares a successor. Reason is reported by the launcher or an agent.
-type ContainerFailure struct {
-	Reason, Message string
-	Restarts        int
-}
-
-// transientFailures may not recur, so the kubelet may restart the container maxRestarts times.
-var transientFailures = []string{reasons.Interrupted, reasons.StoreUnreachable, reasons.StoreFailed, reasons.StreamBroken,
-	reasons.NoHealthyMember}
-
-const maxRestarts = 3
-
-// SuccessorAfter returns the state of the successor after a container failure.
-func SuccessorAfter(successor model.Successor, failure ContainerFailure) model.Successor {
-	switch {
-	case successor.SharedVolume != "" && (failure.Reason == reasons.NoRoom || failure.Reason == reasons.DataUnreadable):
-		successor.Lacks = model.LacksSpace
-		successor.Problem = successor.SharedVolume + ": " + failure.Message
-	case slices.Contains(transientFailures, failure.Reason) && failure.Restarts <= maxRestarts:
-		successor.Problem = failure.Message
-	default:
-		successor.State = model.SuccessorFailed
-		successor.Problem = "the new member cannot start with the data: " + failure.Reason + ": " + failure.Message
-	}
-	return successor
-}
-
 // prepareSuccessor chooses the source, and returns the next step or wait for the successor. It returns false once the successor is
 // verified, or lacks only the data of a volume that is still in use.
 func prepareSuccessor(c model.Cluster) (model.DataSource, model.Decision, bool) {
@@ -94,15 +67,6 @@ func isOutdatedFor(successor model.Successor, source model.DataSource) bool {
 	return successor.Outdated || hasOtherSource || hasStaleCopy(successor, source)
 }
 
-// startSender creates the Pod that sends s. An ordinary successor gets the data from the inspection Pod, so that it is exactly the data
-// that was inspected.
-func startSender(c model.Cluster, s model.DataSource) (model.Decision, bool) {
-	if c.Recovery.Successor.Speculative {
-		return model.TakeStep(model.SendData{Source: s.Name}, reasons.Recovering, "mounting "+s.Name+" (read-only) for the new member")
-	}
-	return readSource(s)
-}
-
 // fallBackToSharedVolume falls back to a second directory on a previous member's volume if the successor gets no volume. It tries each
 // volume once.
 func fallBackToSharedVolume(c model.Cluster) (model.Decision, bool) {
@@ -146,6 +110,15 @@ func createSuccessor(c model.Cluster, source model.DataSource) (model.Decision, 
 	return model.NoDecision()
 }
 
+// startSender creates the Pod that sends s. An ordinary successor gets the data from the inspection Pod, so that it is exactly the data
+// that was inspected.
+func startSender(c model.Cluster, s model.DataSource) (model.Decision, bool) {
+	if c.Recovery.Successor.Speculative {
+		return model.TakeStep(model.SendData{Source: s.Name}, reasons.Recovering, "mounting "+s.Name+" (read-only) for the new member")
+	}
+	return readSource(s)
+}
+
 // awaitSuccessorData connects the successor to its source, and waits for it.
 func awaitSuccessorData(c model.Cluster, source model.DataSource) (model.Decision, bool) {
 	successor := c.Recovery.Successor
@@ -171,4 +144,31 @@ func awaitSuccessorData(c model.Cluster, source model.DataSource) (model.Decisio
 		message += ": " + successor.Problem
 	}
 	return awaitInRecovery(c, message)
+}
+
+// ContainerFailure is the failure of a container that prepares a successor. Reason is reported by the launcher or an agent.
+type ContainerFailure struct {
+	Reason, Message string
+	Restarts        int
+}
+
+// transientFailures may not recur, so the kubelet may restart the container maxRestarts times.
+var transientFailures = []string{reasons.Interrupted, reasons.StoreUnreachable, reasons.StoreFailed, reasons.StreamBroken,
+	reasons.NoHealthyMember}
+
+const maxRestarts = 3
+
+// SuccessorAfter returns the state of the successor after a container failure.
+func SuccessorAfter(successor model.Successor, failure ContainerFailure) model.Successor {
+	switch {
+	case successor.SharedVolume != "" && (failure.Reason == reasons.NoRoom || failure.Reason == reasons.DataUnreadable):
+		successor.Lacks = model.LacksSpace
+		successor.Problem = successor.SharedVolume + ": " + failure.Message
+	case slices.Contains(transientFailures, failure.Reason) && failure.Restarts <= maxRestarts:
+		successor.Problem = failure.Message
+	default:
+		successor.State = model.SuccessorFailed
+		successor.Problem = "the new member cannot start with the data: " + failure.Reason + ": " + failure.Message
+	}
+	return successor
 }
