@@ -28,7 +28,7 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 	askedAt := intent.RecoveryRequestTime(c, r.Now())
 	record := &v1alpha2.RecoveryStatus{
 		Request: *c.Spec.Recovery.DeepCopy(), Phase: v1alpha2.RecoveryPhase(phase), StartedAt: metav1.NewTime(r.Now()),
-		PreviousClusterID: c.Status.ClusterID, Origin: intent.LastRecoverySource(c), FollowsSpec: true,
+		PreviousClusterID: c.Status.ClusterID, Origin: intent.LastRecoverySource(c),
 		// If true, the successor starts with the last known good settings instead of the spec.
 		ProvenSettings: recovery.MayRecoverWithLastGood(observe.BuildCluster(s, r.Now())),
 	}
@@ -75,14 +75,15 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 	})
 }
 
-// abortOrRestartRecovery records that a recovery has failed (which includes canceled and expired), or starts over. Both discard its
-// successor. Only a speculative one returns to the preparation: the recovery may have failed because its source is lost.
+// abortOrRestartRecovery is the step RecordRecovery. It records that a recovery has failed (which includes canceled and expired), or
+// starts over. Both discard its successor. Only a speculative one is kept, in status.quorumLoss.preparation: the recovery may have failed
+// because its source is lost.
 func (r *Reconciler) abortOrRestartRecovery(ctx context.Context, s *observe.State, step model.RecordRecovery) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		record := st.Recovery
 		wasStopping := record.Phase == v1alpha2.RecoveryStopping
 		if wasStopping && record.LostSince != nil && intent.HasSpeculativeSuccessor(s.Cluster) {
-			// beginStop has removed it. The token is used up, so the next reconcile replaces it.
+			// beginStop has removed status.quorumLoss. A token is valid for one recovery, so the next reconcile issues a new one.
 			st.QuorumLoss = &v1alpha2.QuorumLossStatus{Since: *record.LostSince, Token: record.Request.Token}
 		}
 		if st.QuorumLoss != nil && intent.HasSpeculativeSuccessor(s.Cluster) {
@@ -97,7 +98,7 @@ func (r *Reconciler) abortOrRestartRecovery(ctx context.Context, s *observe.Stat
 	})
 }
 
-// commitToSource records the point of no return, and the data that the successor has.
+// commitToSource is the step ChooseData. It records the point of no return, and the data that the successor has.
 func (r *Reconciler) commitToSource(ctx context.Context, s *observe.State, name string) error {
 	source := s.Recovery().FindRecoverySource(name)
 	observed := observe.BuildCluster(s, r.Now())
@@ -127,16 +128,16 @@ func (r *Reconciler) commitToSource(ctx context.Context, s *observe.State, name 
 
 // pinArchivePoint records the archive point that the successor has restored. If the successor is lost, the next one restores the same
 // point.
-func pinArchivePoint(r *v1alpha2.RecoveryStatus, point *v1alpha2.ArchivePoint) {
-	until := r.Restore.Until
+func pinArchivePoint(record *v1alpha2.RecoveryStatus, point *v1alpha2.ArchivePoint) {
+	until := record.Restore.Until
 	until.Timeline = point.Timeline
 	if until.Time == nil { // a target time is already exact, and also selects the state of users and roles
 		until.Revision = point.Revision
 	}
-	r.Data.ClusterID = point.Timeline
-	r.Data.Revision = point.Revision
-	if point.Timeline == r.PreviousClusterID && (r.Data.WrittenAt == nil || r.Data.WrittenAt.Before(&point.Time)) {
-		r.Data.WrittenAt = &point.Time
+	record.Data.ClusterID = point.Timeline
+	record.Data.Revision = point.Revision
+	if point.Timeline == record.PreviousClusterID && (record.Data.WrittenAt == nil || record.Data.WrittenAt.Before(&point.Time)) {
+		record.Data.WrittenAt = &point.Time
 	}
 }
 
@@ -147,8 +148,8 @@ func (r *Reconciler) retireMember(ctx context.Context, s *observe.State, name st
 	})
 }
 
-// rebootstrap gives the cluster a new identity: the successor's cluster token, the successor as the only initial member, and no cluster ID
-// yet. It takes one write, so that a crash cannot leave a mix of the old and the new identity.
+// rebootstrap is the step FormAgain. It gives the cluster a new identity: the successor's cluster token, the successor as the only initial
+// member, and no cluster ID yet. It takes one write, so that a crash cannot leave a mix of the old and the new identity.
 func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 	pod := s.Recovery().SuccessorPod()
 	given, _ := resource.SuccessorPlanOf(pod)
@@ -163,10 +164,10 @@ func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 		// Beside names the old PVC that the successor shares.
 		record.ReusesVolumes = record.Successor.Beside != ""
 		record.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds
-		// These describe the previous members.
 		if !intent.IsInitialRestore(s.Cluster) {
 			st.Auth = heldAuth(st.Auth)
 		}
+		// These describe the previous members.
 		st.Consistency = nil
 		st.CopiedFrom = nil
 		st.CorruptSince = nil
