@@ -63,7 +63,7 @@ func reasonOf(ctx context.Context, err error) task.Reason {
 	if ctx.Err() != nil {
 		return task.Interrupted
 	}
-	if known := (taskError{}); errors.As(err, &known) {
+	if known, ok := errors.AsType[taskError](err); ok {
 		return known.reason
 	}
 	for _, r := range errorReasons {

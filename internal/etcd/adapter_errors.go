@@ -139,7 +139,7 @@ func errorText(err error) string {
 }
 
 func codeOf(err error) codes.Code {
-	if known := (rpctypes.EtcdError{}); errors.As(err, &known) {
+	if known, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		return known.Code()
 	}
 	return status.Code(err)

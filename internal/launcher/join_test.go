@@ -96,7 +96,7 @@ func TestAJoiningMemberIsRestartedOnlyIfItIsStuck(t *testing.T) {
 			command, _ := shellCommand(t, tc.script)
 			again, err := Join(t.Context(), command, tc.metrics, 0)
 			code := 0
-			if end := (*exec.ExitError)(nil); errors.As(err, &end) {
+			if end, ok := errors.AsType[*exec.ExitError](err); ok {
 				code = end.ExitCode()
 			} else if err != nil {
 				t.Fatal(err)

@@ -38,7 +38,7 @@ func (l Launcher) Admit() error {
 	if err == nil {
 		err = l.checkAndRecord()
 	}
-	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
 		refusal.Volume = l.Marker.VolumeUID
 	}
 	return err
@@ -88,7 +88,7 @@ func (l Launcher) checkAndRecord() error {
 
 // reportEmpty sets Refusal.Empty in err if a volume without a WAL has no other data either.
 func (found volumeContents) reportEmpty(err error) error {
-	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
 		refusal.Empty = refusal.Reason == DataLost && !found.hasOtherFiles
 	}
 	return err

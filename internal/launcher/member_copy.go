@@ -38,7 +38,7 @@ func (s Snapshot) replayWAL(ctx context.Context, etcd string) (string, error) {
 		return "", err
 	}
 	err = run.Run(ctx)
-	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
 		return "", refuseStart(RestoreFailed, "etcd cannot read the copied data: %s", refusal.Message)
 	}
 	if err != nil {

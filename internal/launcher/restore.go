@@ -52,7 +52,7 @@ func (v Volume) DiscardUnfinishedRestore() error {
 // neverStartedFile exists, and an interrupted restore begins again. From then on nothing is restored on this volume any more.
 func (l Launcher) Restore(ctx context.Context, s Snapshot, command []string) error {
 	err := l.makeData(ctx, s, command)
-	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
 		refusal.Volume = l.Marker.VolumeUID
 	}
 	return err

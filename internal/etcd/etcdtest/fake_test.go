@@ -70,7 +70,7 @@ func (f *fake) Start(t testing.TB, args etcdfake.Args) {
 	if err != nil && !errors.As(err, new(*etcdfake.Exit)) {
 		t.Fatalf("start %s: %v", args.Name, err)
 	}
-	if exit := (*etcdfake.Exit)(nil); errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*etcdfake.Exit](err); ok {
 		f.refused[args.Name] = exit
 	}
 	f.processes[args.Name] = p

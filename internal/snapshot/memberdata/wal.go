@@ -94,7 +94,7 @@ func missingWALError(dir string) error {
 // checkWAL detects corruption that etcd's decoder mistakes for the end of the WAL. A recovery would otherwise use a partial WAL.
 func checkWAL(dir string) error {
 	err := launcher.Volume{DataDir: dir}.CheckWAL()
-	if refusal := (*launcher.Refusal)(nil); errors.As(err, &refusal) && refusal.Reason == launcher.CorruptLog {
+	if refusal, ok := errors.AsType[*launcher.Refusal](err); ok && refusal.Reason == launcher.CorruptLog {
 		return fmt.Errorf("%w: %s", ErrDamaged, refusal.Message)
 	}
 	return err

@@ -108,10 +108,10 @@ func azureIdentity(at *v1alpha2.AzureLocation, access Access, options azcore.Cli
 var entraCode = regexp.MustCompile(`AADSTS\d+`)
 
 func (azure) statusOf(err error) (int, string) {
-	if response := new(azcore.ResponseError); errors.As(err, &response) {
+	if response, ok := errors.AsType[*azcore.ResponseError](err); ok {
 		return response.StatusCode, response.ErrorCode
 	}
-	if creds := new(azidentity.AuthenticationFailedError); errors.As(err, &creds) && creds.RawResponse != nil {
+	if creds, ok := errors.AsType[*azidentity.AuthenticationFailedError](err); ok && creds.RawResponse != nil {
 		return http.StatusUnauthorized, entraCode.FindString(creds.Error())
 	}
 	return 0, ""

@@ -95,7 +95,7 @@ func (c *cloud) do(ctx context.Context, action, key string, request func(cloudCl
 // explain converts an SDK error. It drops the URL, which may contain a SAS token. It also drops the response body, because the endpoint
 // may be an unrelated server with confidential content.
 func explain(client cloudClient, err error) error {
-	if request := new(url.Error); errors.As(err, &request) {
+	if request, ok := errors.AsType[*url.Error](err); ok {
 		err = request.Err
 	}
 	if err == nil || errors.Is(err, ErrDenied) {

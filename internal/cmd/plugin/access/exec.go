@@ -144,7 +144,7 @@ func (r *runner) runEtcdctl(ctx context.Context, o *remote.Observation, pod *cor
 		return err
 	}
 	err = executor.StreamWithContext(ctx, streams)
-	if failed := (exec.ExitError)(nil); errors.As(err, &failed) && failed.Exited() {
+	if failed, ok := errors.AsType[exec.ExitError](err); ok && failed.Exited() {
 		if !named && password == "" {
 			r.adviseLogin(o)
 		}
