@@ -70,6 +70,8 @@ linters:
       errorf-multi: true
     exhaustive:
       default-signifies-exhaustive: true
+    gocritic:
+      enabled-checks: [importShadow]
     gochecksumtype:
       # The switch that executes the planner's steps has no default, so the linter reports a step that it lacks. Switches that handle only
       # some steps have a default.

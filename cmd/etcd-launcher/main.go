@@ -3,6 +3,7 @@
 //
 //	etcd-launcher install TARGET [HOSTS]          copies itself to TARGET, and creates the file HOSTS
 //	etcd-launcher start FLAGS -- COMMAND ARGS...  starts a member; with --install=TARGET it also copies itself
+//	etcd-launcher start --enable-auth=HOW ...     creates the data of a new cluster with authentication, and exits
 //	etcd-launcher rehearse FLAGS -- ETCD ARGS...  is a startup check: it starts etcd alone on an empty directory
 //	etcd-launcher --version                       prints its version
 //
@@ -36,11 +37,11 @@ func main() {
 	if err == nil {
 		return
 	}
-	if refusal := (*launcher.Refusal)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*launcher.Refusal](err); ok {
 		reportExit(refusal.Line())
 		os.Exit(refusal.Reason.ExitCode())
 	}
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) { // etcd has logged the reason
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok { // etcd has logged the reason
 		os.Exit(exitCodeOf(exit))
 	}
 	fmt.Fprintln(os.Stderr, "etcd-launcher:", permission.Explain(err))

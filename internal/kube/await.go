@@ -12,7 +12,7 @@ import (
 type Poll struct {
 	Clock    clock.WithTicker
 	Interval time.Duration
-	// After Timeout, the wait fails with the result of TimeoutError. If that is nil, only the context limits the wait.
+	// After Timeout, the wait fails with the result of TimeoutError. Without that function, Timeout is ignored.
 	Timeout      time.Duration
 	TimeoutError func() error
 }

@@ -15,7 +15,7 @@ type Lookup struct {
 	Key   string
 }
 
-// ApplyToList implements client.ListOption.
+// ApplyToList implements client.ListOption. It changes nothing: the cached client looks for a Lookup among the options.
 func (Lookup) ApplyToList(*client.ListOptions) {}
 
 // ByClusterRef looks up the snapshots or schedules whose clusterRef has this name.

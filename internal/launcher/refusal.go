@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/permission"
 )
 
-// Reason is the reason why a member must not start.
+// Reason says why a member must not start, or why a startup check has failed.
 type Reason string
 
 // The reasons. The operator reads these strings from the container's termination message.

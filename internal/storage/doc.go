@@ -1,5 +1,5 @@
-// Package storage reads and writes what the operator records on a member's PVC: whose data it holds, and whether it is set aside, retained
-// or being expanded.
+// Package storage says whose data a member's PVC holds, and whether it is set aside, retained or being expanded. It also changes those
+// three states. The labels and annotations that name the member are part of the built object: see resource.RecordMemberOnPVC.
 //
 // It is pure. Of the packages around resource, it imports identity and intent.
 package storage

@@ -11,6 +11,7 @@ import (
 )
 
 // AddFlag adds --timeout to a long-running command. The timeout cancels the command like Ctrl-C. By default there is no timeout.
+// It wraps cmd.RunE, so set that first.
 func AddFlag(cmd *cobra.Command, timeout *time.Duration) {
 	cmd.Flags().DurationVar(timeout, "timeout", 0, "Time after which the command stops, as with Ctrl-C")
 	run := cmd.RunE

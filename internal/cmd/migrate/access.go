@@ -19,8 +19,8 @@ import (
 type etcdAccess struct {
 	ca, certificate, key, user, passwordFile string
 
-	warnings  []string // name the parts of the files that target has skipped
-	hasSpaces bool     // around the password
+	warnings  []string // name the parts of the files that were skipped
+	hasSpaces bool     // the password begins or ends with a space
 }
 
 func (a *etcdAccess) addFlags(f *pflag.FlagSet) {
@@ -31,9 +31,11 @@ func (a *etcdAccess) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&a.passwordFile, "password-file", "", "File with the password of --user")
 }
 
+func (a *etcdAccess) usesTLS() bool { return a.ca != "" || a.certificate != "" }
+
 // scheme returns the prefix for an endpoint that was given without a scheme.
 func (a *etcdAccess) scheme() string {
-	if a.ca+a.certificate != "" {
+	if a.usesTLS() {
 		return "https://"
 	}
 	return "http://"
@@ -47,7 +49,7 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 	if incompletePair || incompleteCredentials {
 		return target, errors.New("a flag is missing: use --cert together with --key, and --user together with --password-file")
 	}
-	if a.ca+a.certificate != "" {
+	if a.usesTLS() {
 		target.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
 	if a.ca != "" {
@@ -71,7 +73,7 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 		}
 		a.hasSpaces = strings.TrimSpace(password) != password
 		target.Username = a.user
-		target.Password = etcd.NewSecret(string(text)) // the whole file, for choosePassword
+		target.Password = etcd.NewSecret(string(text)) // with its final line break: choosePassword asks etcd whether that is a part of it
 	}
 	return target, nil
 }
@@ -128,8 +130,6 @@ func (a *etcdAccess) urls(endpoints []string) (all []string) {
 // explainFailure adds advice to an error from the old etcd: it distinguishes rejected credentials from an unreachable member.
 func (a *etcdAccess) explainFailure(err error) error {
 	switch {
-	case err == nil:
-		return errors.New("specify at least one endpoint")
 	case errors.Is(err, etcd.ErrAuthFailed) && a.hasSpaces:
 		return fmt.Errorf("etcd rejects the user or the password: the one in %s begins or ends with a space (%w)", a.passwordFile, err)
 	case errors.Is(err, etcd.ErrAuthFailed):

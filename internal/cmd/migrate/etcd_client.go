@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
-// requestTimeout is how long to wait for the first response of an endpoint.
+// requestTimeout limits the requests of one call together.
 const requestTimeout = 10 * time.Second
 
 // splitURL returns the host and the port of a URL, or empty values.

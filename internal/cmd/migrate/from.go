@@ -124,6 +124,8 @@ func (f *copier) findSource(ctx context.Context, endpoints []string) error {
 	}
 	version, known := etcdversion.Parse(f.status.Version)
 	switch {
+	case f.source.Endpoint == "" && len(failures) == 0:
+		return errors.New("specify at least one endpoint")
 	case f.source.Endpoint == "":
 		return f.access.explainFailure(errors.Join(failures...))
 	case !known || version.LessMinor(etcdversion.Version{Major: 3, Minor: 2}):

@@ -25,7 +25,7 @@ func (s *clusterState) updateMetadata() *step {
 	}
 	for _, o := range all {
 		changed, ok := o.DeepCopyObject().(client.Object)
-		isOurs := identity.ControlledBy(o, s.cluster.UID) || storage.OutlivesCluster(o)
+		isOurs := identity.ControlledBy(o, s.cluster.UID) || storage.OutlivesCluster(o) // a retained CA has no owner
 		if ok && isOurs && identity.AddMetadata(s.cluster, changed) {
 			return &step{
 				description: "update the labels and annotations of " + kindOf(o) + " " + o.GetName(),

@@ -46,8 +46,8 @@ type Metrics interface {
 	SetExpiry(key types.NamespacedName, plane, kind string, at time.Time)
 }
 
-// Reconciler brings the certificates and CAs of a cluster in line with its spec. Each reconcile writes at most one object besides the
-// status.
+// Reconciler brings the certificates and CAs of a cluster in line with its spec. Each reconcile writes the status and at most one other
+// object of the cluster. Before that, it refuses the requests from namespaces that the spec does not list.
 type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server. The cache of Client lacks Secrets without the cluster's labels.
@@ -76,7 +76,7 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdmembers,verbs=get;list;watch
 // +kubebuilder:rbac:groups="",resources=pods;persistentvolumeclaims,verbs=get;list;watch
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
-// +kubebuilder:rbac:groups="",resources=configmaps,verbs=get;list;watch;create;delete
+// +kubebuilder:rbac:groups="",resources=configmaps,verbs=get;list;watch;create;update;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
 // Reconcile reads the state, decides, takes at most one step, and publishes the result.
@@ -97,7 +97,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	decideAll(planes)
 	if unsettled := slices.DeleteFunc(slices.Clone(planes), (*plane).isSettled); len(unsettled) > 0 {
 		r.readPresentedCertificates(ctx, s, unsettled)
-		planes = r.buildPlanes(s) // as in confirmStep: a source can depend on the handshakes too
+		planes = r.buildPlanes(s) // again, because what members present can change which certificates are needed
 		decideAll(planes)
 	}
 	next := nextStep(s, planes)

@@ -45,13 +45,16 @@ type Reconciler struct {
 // Reconcile takes one step, or publishes the condition. For a cluster without policies, it makes no API request.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var c *v1alpha2.EtcdCluster
-	for _, from := range []client.Reader{r.Client, r.APIReader} {
+	for _, from := range []client.Reader{r.Client, r.APIReader} { // the cache tells whether a live read is needed
 		c = &v1alpha2.EtcdCluster{}
-		if err := from.Get(ctx, req.NamespacedName, c); err != nil || !needsReconcile(c) {
+		if err := from.Get(ctx, req.NamespacedName, c); err != nil {
 			return reconcile.Result{}, client.IgnoreNotFound(err)
 		}
+		if !needsReconcile(c) {
+			return reconcile.Result{}, nil
+		}
 	}
-	d, err := r.decide(ctx, c)
+	d, err := r.readAndDecide(ctx, c)
 	if err == nil && d.writes() {
 		err = r.write(ctx, c, d)
 	}
@@ -77,7 +80,7 @@ func isRecorded(c *v1alpha2.EtcdCluster) bool {
 	return meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady) != nil
 }
 
-func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decision, error) {
+func (r *Reconciler) readAndDecide(ctx context.Context, c *v1alpha2.EtcdCluster) (decision, error) {
 	switch {
 	case r.Operator == nil && c.Spec.NetworkPolicy != nil:
 		return stall(v1alpha2.ReasonPoliciesNotAllowed, notAllowedMessage), nil
@@ -154,8 +157,9 @@ func (r *Reconciler) publish(ctx context.Context, c *v1alpha2.EtcdCluster, s pro
 			r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, s.Reason, "Isolate", "%s", s.Message)
 		}
 	}
-	awaitsMembers := s.Reason != "" && c.Spec.NetworkPolicy == nil && !intent.NeedsIsolation(c)
-	if s.Status != progress.Ready || awaitsMembers {
+	// The spec needs no policies any more, but they stay while running members need them.
+	hasLeftoverPolicies := s.Reason != "" && c.Spec.NetworkPolicy == nil && !intent.NeedsIsolation(c)
+	if s.Status != progress.Ready || hasLeftoverPolicies {
 		result.RequeueAfter = progress.IdleDelay // no watch reports new permissions or Pods
 	}
 	return result, nil

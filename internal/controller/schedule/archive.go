@@ -37,7 +37,7 @@ type ArchiveReconciler struct {
 // Reconcile takes the next step, which it plans again with the state from the API server. Without a step, it updates the status.
 func (r *ArchiveReconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	s, err := r.readArchive(ctx, r.Client, req.NamespacedName)
-	if s != nil && backup.NextArchive(s.archive).Step != backup.ArchiveStep(backup.Nothing{}) {
+	if s != nil && backup.NextArchive(s.archive).IsStep() {
 		s, err = r.readArchive(ctx, r.APIReader, req.NamespacedName)
 	}
 	if err != nil {
@@ -48,14 +48,14 @@ func (r *ArchiveReconciler) Reconcile(ctx context.Context, req reconcile.Request
 		return reconcile.Result{}, nil
 	}
 	d, err := r.advance(ctx, s)
-	if err == nil && d.Step == backup.ArchiveStep(backup.Nothing{}) {
+	if err == nil && !d.IsStep() {
 		err = r.publish(ctx, s)
 	}
 	return reconcile.Result{RequeueAfter: max(d.RequeueAfter, progress.CacheDelay)}, client.IgnoreNotFound(err)
 }
 
 func (r *ArchiveReconciler) forget(key types.NamespacedName) {
-	r.ObserveArchivers(key, nil)
+	r.ObserveArchivers(key, nil) // without targets, the polling stops
 	if _, known := r.stores.LoadAndDelete(key); known {
 		r.Metrics.ForgetArchive(key)
 	}
@@ -63,15 +63,15 @@ func (r *ArchiveReconciler) forget(key types.NamespacedName) {
 
 // advance takes the first step that Kubernetes accepts.
 func (r *ArchiveReconciler) advance(ctx context.Context, s *archiveState) (backup.ArchiveDecision, error) {
-	d := backup.NextArchive(s.archive)
 	if !s.archive.HasArchive && s.archive.Continuous { // write the status first: it tells later reconciles to look for Pods
 		return backup.ArchiveDecision{Step: backup.Nothing{}}, nil
 	}
+	d := backup.NextArchive(s.archive)
 	switch err := r.write(ctx, s, d.Step); {
 	case helperpod.IsBlocked(err):
 		s.archive.RefusedSteps[d.Step] = generatedName.ReplaceAllString(kube.Message(err), "-archiver")
 		s.archive.NamespaceTerminating = s.archive.NamespaceTerminating || kube.IsNamespaceTerminating(err)
-		return r.advance(ctx, s)
+		return r.advance(ctx, s) // NextArchive skips the refused steps
 	case err != nil:
 		return d, fmt.Errorf("%s: %w", d.Message, err)
 	}

@@ -14,15 +14,15 @@ import (
 
 // writeOrders updates two annotations of an archiver Pod: the orders, which the archiver reads, and the notes, which only the
 // operator's controllers read.
-func (s *archiveState) writeOrders(pod *corev1.Pod, given backup.Orders) {
+func (s *archiveState) writeOrders(pod *corev1.Pod, wanted backup.Orders) {
 	orders, notes := s.desiredOrders(pod), resource.NotesOf(pod)
-	if orders.EndAt != 0 && given.EndAt == 0 {
+	if orders.EndAt != 0 && wanted.EndAt == 0 {
 		notes.WithdrawnAt = s.plan.Now
 	}
-	orders.Sync = given.Sync
-	orders.EndAt = given.EndAt
-	notes.Synced = given.Synced
-	notes.Sealed = given.Sealed
+	orders.Sync = wanted.Sync
+	orders.EndAt = wanted.EndAt
+	notes.Synced = wanted.Synced
+	notes.Sealed = wanted.Sealed
 	resource.SetOrders(pod, orders)
 	resource.SetNotes(pod, notes)
 }

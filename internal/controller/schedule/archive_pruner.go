@@ -36,7 +36,7 @@ func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, st
 			settings.Avoid = append(settings.Avoid, storedName(o))
 		}
 	}
-	if !slices.ContainsFunc(all.Items, s.sharesArchiveWith) {
+	if !slices.ContainsFunc(all.Items, s.sharesArchiveWith) { // without KeepSince, the oldest stored snapshot is the limit
 		settings.KeepSince = step.KeepSince
 	}
 	pod := resource.Pruner(s.schedule, s.cluster, settings, r.Agent)

@@ -191,6 +191,9 @@ type ArchiveDecision struct {
 	RequeueAfter time.Duration
 }
 
+// IsStep reports whether d changes something.
+func (d ArchiveDecision) IsStep() bool { return d.Step != ArchiveStep(Nothing{}) }
+
 // NextArchive returns the first step that Kubernetes has not refused. Steps that the cluster may be waiting for come first.
 func NextArchive(a Archive) ArchiveDecision {
 	for _, rule := range []func(Archive) ArchiveDecision{

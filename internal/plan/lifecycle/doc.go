@@ -8,8 +8,8 @@
 //	rollout      new settings are checked, rolled out, or rolled back
 //	resize       members get other CPU and memory
 //
-// The other files have the rules for Services and the PDB (objects), alarms, diverged data (consistency), rejected credentials (access),
-// pausing, and plain waits (await).
+// The other files have the rules for Services and the PDB (objects), PVCs that outlive a member (volumes), alarms, diverged data
+// (consistency), rejected credentials (access), pausing, and plain waits (await).
 //
 // Of the planner's layers, it imports model and safety.
 package lifecycle

@@ -111,11 +111,17 @@ func judgeAttempt(c model.Cluster, a model.Attempt) (int64, model.Outcome) {
 	case model.DefragRemediation:
 		return judgeDefragmentation(c, a, isLastAttempt)
 	default:
-		if used := model.DataSize(c); used < a.Before {
-			return used, outcomeIf(used > 0, model.Helped)
-		}
-		return model.DataSize(c), outcomeIf(a.Ago >= CountingTimeout+model.TimeToRead(a.Before), model.NoEffect)
+		return judgeCompaction(c, a)
 	}
+}
+
+// judgeCompaction returns the size of the data, and the outcome. A compaction has helped if that size has fallen.
+func judgeCompaction(c model.Cluster, a model.Attempt) (int64, model.Outcome) {
+	used := model.DataSize(c)
+	if used < a.Before {
+		return used, outcomeIf(used > 0, model.Helped)
+	}
+	return used, outcomeIf(a.Ago >= CountingTimeout+model.TimeToRead(a.Before), model.NoEffect)
 }
 
 // judgeDefragmentation returns the database size and the outcome, which is pending until the member is healthy again.

@@ -77,7 +77,7 @@ func Stall(reason, message string) (Decision, bool) {
 	return Decision{Step: Nothing{}, Status: progress.Stalled, Reason: reason, Message: message, RequeueAfter: progress.RepairDelay}, true
 }
 
-// NoDecision is the result of a rule that does not apply.
+// NoDecision is the result of a rule that does not apply. The other functions here return true: the rule has decided.
 func NoDecision() (Decision, bool) { return Decision{}, false }
 
 // Refusal names the invariant that forbids a change to a member, and says why. The zero Refusal forbids nothing.

@@ -148,7 +148,7 @@ type (
 	// ScheduleCompaction records in status that a compaction up to the current revision is planned. The step does not contain that revision,
 	// because it changes with every write.
 	ScheduleCompaction struct{}
-	// Compact compacts up to a revision.
+	// Compact compacts up to a revision after etcd has raised NOSPACE.
 	Compact struct{ Revision int64 }
 	// CompactEarly compacts up to a revision while etcd still accepts writes.
 	CompactEarly struct{ Revision int64 }

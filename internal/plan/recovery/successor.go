@@ -16,23 +16,24 @@ const (
 	placementTimeout = 2 * time.Minute
 )
 
-// prepareSuccessor chooses the source, and returns the next step or wait for the successor. It returns false once the successor is
-// verified, or lacks only the data of a volume that is still in use.
-func prepareSuccessor(c model.Cluster) (model.DataSource, model.Decision, bool) {
-	source, d, ok := chooseSource(c)
+// prepareSuccessor chooses the source, and returns the next step or wait for the successor. isPending is false once the successor is
+// verified, or lacks only the data of a volume that is still in use. preparation.go explains speculative successors.
+func prepareSuccessor(c model.Cluster) (source model.DataSource, d model.Decision, isPending bool) {
+	source, d, isPending = chooseSource(c)
+	// A lack of room for the Pod that sends the data overrides any wait for a source.
 	if i := slices.IndexFunc(c.Recovery.Sources, func(s model.DataSource) bool { return lacksRoomForSpeculation(c, s) }); i >= 0 {
-		d, ok = model.TakeStep(model.NameSuccessor{}, reasons.Recovering,
+		d, isPending = model.TakeStep(model.NameSuccessor{}, reasons.Recovering,
 			"retrying with another new member: the node of "+c.Recovery.Sources[i].Name+" has no room for another Pod")
 	}
 	stages := []func(model.Cluster, model.DataSource) (model.Decision, bool){
 		orOtherSettings(ensureUsableSuccessor), createSuccessor, awaitSuccessorData,
 	}
 	for _, next := range stages {
-		if !ok {
-			d, ok = next(c, source)
+		if !isPending {
+			d, isPending = next(c, source)
 		}
 	}
-	return source, d, ok
+	return source, d, isPending
 }
 
 // ensureUsableSuccessor names a new successor if there is none, or if the current one is unusable.
@@ -40,7 +41,8 @@ func ensureUsableSuccessor(c model.Cluster, source model.DataSource) (model.Deci
 	successor := c.Recovery.Successor
 	switch {
 	case successor.State == model.NoSuccessor:
-		return nameSuccessor(source.InUse && c.IsQuorumGone() && c.Recovery.Phase == model.RecoveryChecking)
+		speculative := source.InUse && c.IsQuorumGone() && c.Recovery.Phase == model.RecoveryChecking
+		return nameSuccessor(speculative)
 	case whySpeculationFailed(c) != "":
 		return model.TakeStep(model.NameSuccessor{}, reasons.Recovering, "retrying with another new member: "+whySpeculationFailed(c))
 	case successor.State == model.SuccessorLost:
@@ -75,11 +77,10 @@ func fallBackToSharedVolume(c model.Cluster) (model.Decision, bool) {
 		successor.Lacks = model.LacksVolume
 		successor.Problem = why
 	}
-	timeout, lacksSomething := map[model.Shortage]time.Duration{
-		model.LacksNode: placementTimeout, model.LacksVolume: volumeTimeout, model.LacksSpace: 0,
-	}[successor.Lacks]
+	timeouts := map[model.Shortage]time.Duration{model.LacksNode: placementTimeout, model.LacksVolume: volumeTimeout, model.LacksSpace: 0}
+	timeout, needsFallback := timeouts[successor.Lacks]
 	switch {
-	case !lacksSomething || successor.Age < timeout:
+	case !needsFallback || successor.Age < timeout:
 		return model.NoDecision()
 	case len(successor.ShareableVolumes) > 0:
 		return model.TakeStep(model.NameSuccessor{Beside: successor.ShareableVolumes[0]}, reasons.Recovering,

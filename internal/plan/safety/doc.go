@@ -13,7 +13,8 @@
 //	recovery.go     may a recovery stop the members, and which writes may it lose?
 //	MayStartReplacement, MayServeClients, MayWithholdClients, PauseObstacle
 //
-// A check that is named after an invariant, such as quorumToAgree, returns why the invariant is broken, or "" if it holds.
+// A check that is named after an invariant, such as quorumToAgree, returns why the invariant is broken, or "" if it holds. So do the
+// functions whose names end in Obstacle.
 //
 // Of the planner's layers, it imports only model.
 package safety

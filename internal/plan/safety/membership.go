@@ -21,7 +21,8 @@ type Invariant struct {
 	broken func(c model.Cluster, m model.Member) string
 }
 
-// MayRemove decides whether m may be removed from etcd now. No other code in this repository decides that.
+// MayRemove decides whether m may be removed from etcd now. Only the external members of a join have other invariants: see
+// MayRemoveExternal.
 func MayRemove(c model.Cluster, m model.Member) model.Refusal {
 	return checkInvariants(removalInvariants, c, m)
 }
@@ -31,7 +32,8 @@ func MayAdd(c model.Cluster, m model.Member) model.Refusal {
 	return checkInvariants(additionInvariants, c, m)
 }
 
-// MayPromote decides whether the learner m may become a voter now. No other code in this repository decides that.
+// MayPromote decides whether the learner m may become a voter now. No other code in this repository decides that. A replacement also
+// asks it, to choose whether the old member leaves before or after the promotion.
 func MayPromote(c model.Cluster, m model.Member) model.Refusal {
 	return checkInvariants(promotionInvariants, c, m)
 }

@@ -26,23 +26,23 @@ func ReadAuth(file string) (a Auth, err error) {
 	return a, err
 }
 
-// AuthAfter returns the users and roles that result from applying segments to base.
-func (a Archive) AuthAfter(ctx context.Context, base Auth, segments []Segment) (Auth, error) {
+// AuthAfter returns the users and roles that result from applying segments to auth.
+func (a Archive) AuthAfter(ctx context.Context, auth Auth, segments []Segment) (Auth, error) {
 	withAuth := slices.DeleteFunc(slices.Clone(segments), func(s Segment) bool { return !s.HasAuth })
-	for l, err := range a.load(ctx, withAuth) {
+	for segment, err := range a.load(ctx, withAuth) {
 		if err != nil {
 			return nil, err
 		}
-		if l.unusable != nil {
-			return nil, l.unusable
+		if segment.unusable != nil {
+			return nil, segment.unusable
 		}
-		for _, found := range l.samples {
-			if found.auth.isNewerThan(base) {
-				base = found.auth
+		for _, sample := range segment.samples {
+			if sample.auth.isNewerThan(auth) {
+				auth = sample.auth
 			}
 		}
 	}
-	return base, nil
+	return auth, nil
 }
 
 func authOf(db *database.Reader) Auth {

@@ -13,7 +13,7 @@ import (
 
 func TestKeysAreReadAsPeopleSaveThem(t *testing.T) {
 	key, _ := age.GenerateHybridIdentity()
-	older, _ := age.GenerateX25519Identity()
+	older, _ := age.GenerateX25519Identity() //nolint:staticcheck // users have such keys
 	file := "# created: today\n" + key.String() + "\n\n" + older.String() + "\n"
 	windows := strings.ReplaceAll(file, "\n", " \r\n")
 	oldMac := strings.ReplaceAll(file, "\n", "\r")
