@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
 const earlierToken = "restore-5f0c5c5e-8f0b-4a6c-9d8e-3b7a1c2d4e5f-1000"
@@ -109,6 +110,10 @@ func TestEachEndOfARequestIsReportedAndLeavesTheRightSpec(t *testing.T) {
 	newToken := func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Token += "1" }
 	observes := func(c *v1alpha2.EtcdCluster) { c.Status.ObservedGeneration = c.Generation }
 	namesNoData := func(c *v1alpha2.EtcdCluster) { c.Spec.Recovery.Volumes = nil }
+	restoresFirstData := func(c *v1alpha2.EtcdCluster) { // such a request is never in the spec
+		request := v1alpha2.RecoverySpec{Token: intent.RecoveryToken(intent.InitialToken, c.UID, 0), Volumes: []string{"data-old"}}
+		c.Status.Recovery = &v1alpha2.RecoveryStatus{Request: request, Phase: v1alpha2.RecoveryChecking}
+	}
 	succeeds := steps{acceptsRequest, endsRequest}
 	for name, tc := range map[string]struct {
 		env   testEnv
@@ -131,6 +136,9 @@ func TestEachEndOfARequestIsReportedAndLeavesTheRightSpec(t *testing.T) {
 		"joined to force a snapshot": {recovering().after(namesNoData, onlySnapshot), yes + " --force", nil, "confirm the backup", lossToken},
 		"just after a withdrawal": {
 			recovering().after(removesRequest), yes, steps{endsRequest, newToken, acceptsRequest, endsRequest}, "serves again", "",
+		},
+		"during the restore of a new cluster": {
+			testEnv{state: demoState(3)}.after(restoresFirstData), yes, nil, "is new, and is restoring its first data", "",
 		},
 		"canceled in time":            {earlier(), "restore demo --in-place --cancel", steps{endsRequest}, "cancelled in time", ""},
 		"canceled without a spec":     {earlier().after(removesRequest), cancel, steps{endsRequest}, "cancelled in time", ""},

@@ -61,9 +61,10 @@ func unfinishedRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
 }
 
 // isBeingCanceled reports whether the running request was canceled, and the operator has not acknowledged that yet.
+// The restore of a new cluster is never in the spec, and cannot be canceled.
 func isBeingCanceled(c *v1alpha2.EtcdCluster) bool {
 	r := c.Status.Recovery
-	if !observe.CanCancel(r) || observe.UnrecordedRequest(c) != nil {
+	if !observe.CanCancel(r) || intent.IsInitialRestore(c) || observe.UnrecordedRequest(c) != nil {
 		return false
 	}
 	return !isInSpec(c, r.Request.Token) || c.Spec.Recovery.Cancel
