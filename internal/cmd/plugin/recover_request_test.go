@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -110,6 +111,10 @@ func TestEachEndOfARequestIsReportedAndLeavesTheRightSpec(t *testing.T) {
 	newToken := func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Token += "1" }
 	observes := func(c *v1alpha2.EtcdCluster) { c.Status.ObservedGeneration = c.Generation }
 	namesNoData := func(c *v1alpha2.EtcdCluster) { c.Spec.Recovery.Volumes = nil }
+	namesUnlistedSnapshot := func(c *v1alpha2.EtcdCluster) {
+		c.Spec.Recovery.SnapshotRef = &corev1.LocalObjectReference{Name: "last-year"}
+	}
+	recordsNoKind := func(c *v1alpha2.EtcdCluster) { c.Status.Recovery.Data = &v1alpha2.RecoveryData{Name: "nightly"} }
 	restoresFirstData := func(c *v1alpha2.EtcdCluster) { // such a request is never in the spec
 		request := v1alpha2.RecoverySpec{Token: intent.RecoveryToken(intent.InitialToken, c.UID, 0), Volumes: []string{"data-old"}}
 		c.Status.Recovery = &v1alpha2.RecoveryStatus{Request: request, Phase: v1alpha2.RecoveryChecking}
@@ -134,6 +139,12 @@ func TestEachEndOfARequestIsReportedAndLeavesTheRightSpec(t *testing.T) {
 		"joined and refused":         {recovering().after(holdsRequest), yes, nil, "The request stays", lossToken},
 		"joined with another source": {recovering(), yes + " --from last-week", nil, "does not use last-week", lossToken},
 		"joined to force a snapshot": {recovering().after(namesNoData, onlySnapshot), yes + " --force", nil, "confirm the backup", lossToken},
+		"joined to force a snapshot whose record has no kind": {
+			recovering().after(namesNoData, onlySnapshot, recordsNoKind), yes + " --force", nil, "confirm the backup", lossToken,
+		},
+		"a preview of a request for an unlisted snapshot": {
+			recovering().after(namesNoData, namesUnlistedSnapshot), "recover demo", nil, "may have newer data", lossToken,
+		},
 		"just after a withdrawal": {
 			recovering().after(removesRequest), yes, steps{endsRequest, newToken, acceptsRequest, endsRequest}, "serves again", "",
 		},

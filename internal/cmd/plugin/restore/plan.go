@@ -79,7 +79,10 @@ func (preview *recoveryPreview) newerDataWarning() string {
 	if data.Kind == v1alpha2.DataInArchive && !preview.isNewerThan(survivors) {
 		return fmt.Sprintf("%s may have newer data than the archive %s", strings.Join(survivors, " and "), data.Name)
 	}
-	if data.Kind == v1alpha2.DataInSnapshot {
+	// The kind is empty if the status does not list the source of a request. A stored record may lack it too.
+	isOfMember := slices.ContainsFunc(survivors, func(name string) bool { return strings.HasSuffix(data.Name, name) })
+	looksLikeSnapshot := data.Kind == "" && !isOfMember && len(preview.request.Volumes) == 0
+	if data.Kind == v1alpha2.DataInSnapshot || looksLikeSnapshot {
 		return fmt.Sprintf("%s may have newer data than the snapshot %s", strings.Join(survivors, " and "), data.Name)
 	}
 	return ""
