@@ -314,9 +314,7 @@ func (j *joiner) inheritSpec(ctx context.Context) error {
 	spec.Resources = s.container.Resources
 	spec.NodeSelector = pod.NodeSelector
 	spec.PriorityClassName = pod.PriorityClassName
-	spec.Tolerations = slices.DeleteFunc(pod.Tolerations, func(t corev1.Toleration) bool { // Kubernetes adds these to every Pod
-		return t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
-	})
+	spec.Tolerations = slices.DeleteFunc(pod.Tolerations, isDefaultToleration)
 	if pod.Affinity != nil && pod.Affinity.NodeAffinity != nil {
 		spec.Affinity = &corev1.Affinity{NodeAffinity: pod.Affinity.NodeAffinity}
 	}
@@ -334,6 +332,13 @@ func (j *joiner) inheritSpec(ctx context.Context) error {
 		PersistentVolumeClaimRetentionPolicy: &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain},
 	}
 	return err
+}
+
+// isDefaultToleration reports whether Kubernetes adds t to every Pod.
+func isDefaultToleration(t corev1.Toleration) bool {
+	const defaultSeconds = 300
+	isForNodeLoss := t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
+	return isForNodeLoss && t.TolerationSeconds != nil && *t.TolerationSeconds == defaultSeconds
 }
 
 func (j *joiner) inheritClusterSpec(ctx context.Context) error {
