@@ -36,15 +36,15 @@ func RaiseMemory(r, other corev1.ResourceRequirements) corev1.ResourceRequiremen
 // WithMemory returns r with the memory request and limit of other.
 func WithMemory(r, other corev1.ResourceRequirements) corev1.ResourceRequirements {
 	r = WithDefaultRequests(r)
-	r.Requests = withMemoryOf(r.Requests, other.Requests)
-	r.Limits = withMemoryOf(r.Limits, other.Limits)
+	r.Requests = copyMemory(r.Requests, other.Requests)
+	r.Limits = copyMemory(r.Limits, other.Limits)
 	if equality.Semantic.DeepEqual(WithDefaultRequests(r), WithDefaultRequests(other)) {
 		return *other.DeepCopy() // explicit defaults would look like a change
 	}
 	return r
 }
 
-func withMemoryOf(list, other corev1.ResourceList) corev1.ResourceList {
+func copyMemory(list, other corev1.ResourceList) corev1.ResourceList {
 	memory, set := other[corev1.ResourceMemory]
 	if !set {
 		delete(list, corev1.ResourceMemory)
@@ -66,8 +66,8 @@ func GiveMemory(m *v1alpha2.EtcdMember, r corev1.ResourceRequirements) {
 	}
 }
 
-// WithMemoryOf returns the rollout target for m: target, with the raised memory of m if KeepsMemory is true.
-func WithMemoryOf(target *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) *v1alpha2.EtcdCluster {
+// RolloutTargetOfMember returns the rollout target for m: target, with the raised memory of m if KeepsMemory is true.
+func RolloutTargetOfMember(target *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) *v1alpha2.EtcdCluster {
 	if !KeepsMemory(m) || !HasMoreMemory(m.Spec.Resources, ResourcesOf(target)) {
 		return target
 	}

@@ -70,7 +70,7 @@ func (ro *RolloutObserver) templatesFor(target *v1alpha2.EtcdCluster) templates 
 
 // forMember returns the templates for o, which may keep the extra memory that it got after an OOM kill.
 func (t templates) forMember(o *v1alpha2.EtcdMember) templates {
-	if target := intent.WithMemoryOf(t.target, o); target != t.target {
+	if target := intent.RolloutTargetOfMember(t.target, o); target != t.target {
 		t.onlyKeepsMemory = !t.isNew()
 		t.target = target
 		t.desired = intent.Template(target)

@@ -136,8 +136,8 @@ func (d *draft) enableAuth(old etcd.Target) {
 	}
 }
 
-// readFile merges the manifest from --file into the draft.
-func (d *draft) readFile(file string) error {
+// mergeManifest merges the manifest from --file into the draft.
+func (d *draft) mergeManifest(file string) error {
 	if file == "" {
 		return nil
 	}

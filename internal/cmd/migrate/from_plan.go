@@ -31,7 +31,7 @@ func (f *copier) draftCluster(ctx context.Context, key types.NamespacedName) err
 	if f.authentication {
 		f.enableAuth(f.source)
 	}
-	if err := f.readFile(f.manifest); err != nil {
+	if err := f.mergeManifest(f.manifest); err != nil {
 		return err
 	}
 	f.completeTLS()

@@ -286,7 +286,7 @@ func (j *joiner) draftCluster(ctx context.Context) error {
 		j.enableAuth(old.target)
 	}
 	j.keepSignedTokens(spec)
-	err := j.readFile(j.manifest)
+	err := j.mergeManifest(j.manifest)
 	if !oldSize.IsZero() && spec.Storage.Size.Cmp(oldSize) > 0 && j.specFromFile.Storage.Size.IsZero() {
 		j.note("the volumes grow from %s to %s, because a full database has to fit twice", &oldSize, &spec.Storage.Size)
 	}

@@ -63,7 +63,7 @@ func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State
 	record := intent.SuccessorOf(s.Cluster)
 	if record.Beside == "" {
 		source, _ := safety.PlannedData(observed)
-		return r.createOnce(ctx, resource.SuccessorPVC(s.Cluster, s.Recovery().RecordForCopyOf(source)))
+		return r.createNew(ctx, resource.SuccessorPVC(s.Cluster, s.Recovery().RecordForCopyOf(source)))
 	}
 	pvc := s.Recovery().SuccessorPVC()
 	own := storage.UnusedData{Directory: storage.SharedDirectory(record.Ordinal)}
@@ -146,7 +146,7 @@ func (r *Reconciler) createSuccessorMember(ctx context.Context, s *observe.State
 	given, _ := resource.SuccessorPlanOf(s.Recovery().SuccessorPod())
 	m := s.Recovery().SuccessorMember()
 	m.Spec = given.Member
-	return r.createOnce(ctx, m)
+	return r.createNew(ctx, m)
 }
 
 func (r *Reconciler) agentIntent() resource.AgentIntent {
@@ -197,7 +197,7 @@ func (r *Reconciler) ensureTransferSecret(ctx context.Context, c *v1alpha2.EtcdC
 	if secret.Data, err = leaf.Data(pki.NewBundle(ca.Certificate())); err != nil {
 		return err
 	}
-	return r.createOnce(ctx, secret)
+	return r.createNew(ctx, secret)
 }
 
 // createVolumeHelper creates an inspection or cleanup Pod. If Kubernetes rejects it, it retries with the members' recorded configuration.
@@ -219,8 +219,8 @@ func (r *Reconciler) createAtVolume(ctx context.Context, s *observe.State, pod *
 	return helperpod.Create(ctx, r.Client, pod, kube.KeepSELinuxLevel(sharesLevel))
 }
 
-// createOnce creates an object that the observation did not find. If the name is taken nevertheless, that is an error.
-func (r *Reconciler) createOnce(ctx context.Context, o client.Object) error {
+// createNew creates an object that the observation did not find. If the name is taken nevertheless, that is an error.
+func (r *Reconciler) createNew(ctx context.Context, o client.Object) error {
 	if err := r.Client.Create(ctx, o); err != nil {
 		return fmt.Errorf("create %s: %w", o.GetName(), err)
 	}

@@ -114,7 +114,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed m
 	case model.ConnectSuccessor:
 		return r.connectSuccessor(ctx, s, step.Source)
 	case model.SavePresentData:
-		return r.createOnce(ctx, s.Recovery().SafetySnapshot())
+		return r.createNew(ctx, s.Recovery().SafetySnapshot())
 	case model.BeginStop:
 		return r.beginStop(ctx, s)
 	case model.ChooseData:
@@ -177,14 +177,14 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed m
 	case model.UpdateMember:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
-			intent.UpdateForRestart(intent.WithMemoryOf(rollout.Target(), o), o, observe.NextPeerURL(s.Cluster, m), step.ByHand)
+			intent.UpdateForRestart(intent.RolloutTargetOfMember(rollout.Target(), o), o, observe.NextPeerURL(s.Cluster, m), step.ByHand)
 		})
 	case model.RenewStandby:
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { intent.RenewStandby(rollout.Target(), o) })
 	case model.BeginResize:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
-			memberpod.BeginResize(intent.WithMemoryOf(rollout.Target(), o), o, m.Pod)
+			memberpod.BeginResize(intent.RolloutTargetOfMember(rollout.Target(), o), o, m.Pod)
 		})
 	case model.AddMemory:
 		m := s.Find(step.Name)

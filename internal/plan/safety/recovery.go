@@ -41,9 +41,9 @@ func IsWithinLossBound(r model.Recovery, agreed model.LossBound, s model.DataSou
 	}
 	// s is the newest source. So if the confirmed source was read too, s is at least as new.
 	confirmed, _ := model.FindSource(r.Sources, agreed.Name)
-	isNewer := confirmed.State == model.Read && !confirmed.IsSilent() && MayUseSource(r, confirmed)
-	isLater := !agreed.CurrentAt.IsZero() && !s.CurrentAt.Before(agreed.CurrentAt)
-	return agreed.Name == "" || agreed.Name == s.Name || isNewer || isLater
+	wasConfirmedRead := confirmed.State == model.Read && !confirmed.IsSilent() && MayUseSource(r, confirmed)
+	isAsRecent := !agreed.CurrentAt.IsZero() && !s.CurrentAt.Before(agreed.CurrentAt)
+	return agreed.Name == "" || agreed.Name == s.Name || wasConfirmedRead || isAsRecent
 }
 
 // IsDataComplete reports whether that many voters' Raft logs are sure to include every acknowledged write. A quorum has stored each such

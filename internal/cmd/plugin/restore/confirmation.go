@@ -34,8 +34,8 @@ func (f *confirmationFlags) addFlags(cmd *cobra.Command) {
 	flags.BoolVar(&f.cancel, "cancel", false, "Cancel the pending or running recovery or restore")
 }
 
-// text returns the flags that a suggested command has to repeat.
-func (f *confirmationFlags) text() (out string) {
+// repeatedFlags returns the flags that a suggested command has to repeat.
+func (f *confirmationFlags) repeatedFlags() (out string) {
 	if f.force {
 		out += " --force"
 	}
@@ -55,7 +55,7 @@ func (f *confirmationFlags) hasRequestFlags() bool {
 	return f.force || len(f.nodesOff) > 0 || f.expect != "" || f.validFor.Duration != recovery.ConfirmationTimeout
 }
 
-func (f *confirmationFlags) check(from string) error {
+func (f *confirmationFlags) checkFlags(from string) error {
 	switch {
 	case f.cancel && (from != "" || f.hasRequestFlags()):
 		return errors.New("--cancel applies to whichever request is active: remove --from, --expect, --force, --node-off and --valid-for")

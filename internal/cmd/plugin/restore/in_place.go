@@ -34,7 +34,7 @@ func (r *restoreOptions) checkFlags() error {
 	case r.from == "" && !r.confirmation.cancel && r.point == pointFlags{}:
 		return errors.New(`required flag(s) "from" not set`)
 	}
-	return r.confirmation.check(r.from)
+	return r.confirmation.checkFlags(r.from)
 }
 
 // restoreInPlace replaces the data of an existing cluster. Without --apply, it only says what would happen.
@@ -146,7 +146,7 @@ func (r *restoreOptions) previewInPlace(ctx context.Context, c *v1alpha2.EtcdClu
 		from += " --expect " + preview.request.Volumes[0]
 	default:
 	}
-	preview.nextCommand = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.confirmation.text())
+	preview.nextCommand = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.confirmation.repeatedFlags())
 	r.listOtherSnapshots(ctx, preview)
 	return preview, nil
 }

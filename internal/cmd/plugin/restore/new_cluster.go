@@ -65,7 +65,7 @@ type restoreOptions struct {
 }
 
 func (r *restoreOptions) run(ctx context.Context) error {
-	r.readFrom(ctx)
+	r.classifySource(ctx)
 	restore, err := r.restoreSource(ctx)
 	if err != nil {
 		return err

@@ -31,7 +31,7 @@ type recoverOptions struct {
 }
 
 func (r *recoverOptions) run(ctx context.Context) error {
-	if err := r.check(r.from); err != nil {
+	if err := r.checkFlags(r.from); err != nil {
 		return err
 	}
 	if r.cancel {
@@ -95,7 +95,7 @@ func (r *recoverOptions) preview(ctx context.Context, c *v1alpha2.EtcdCluster) (
 	if err != nil {
 		return nil, err
 	}
-	preview.nextCommand = "kubectl etcd recover " + c.Name + " --yes" + r.text()
+	preview.nextCommand = "kubectl etcd recover " + c.Name + " --yes" + r.repeatedFlags()
 	if r.from != "" {
 		preview.nextCommand += " --from " + ui.ShellWord(r.from)
 	} else if preview.data != nil {
@@ -136,7 +136,7 @@ func (r *recoverOptions) chooseSource(ctx context.Context, preview *recoveryPrev
 		if listed.Kind == v1alpha2.DataInArchive {
 			restore.from, restore.matchesArchive = preview.listedArchive(listed.Name)
 		}
-		restore.readFrom(ctx)
+		restore.classifySource(ctx)
 		if restore.kind == fromArchive {
 			restore.point.timeline = listed.ClusterID
 		}

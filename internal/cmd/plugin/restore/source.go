@@ -42,8 +42,8 @@ func looksLikeFile(from string) bool {
 	return isPath || slices.Contains(fileExtensions, filepath.Ext(from))
 }
 
-// readFrom sets r.kind.
-func (r *restoreOptions) readFrom(ctx context.Context) {
+// classifySource sets r.kind from the form of --from.
+func (r *restoreOptions) classifySource(ctx context.Context) {
 	isLocation := backup.IsLocation(r.from)
 	isPrefix := isLocation && strings.HasSuffix(r.from, "/") && !strings.HasPrefix(r.from, "pvc:")
 	switch {

@@ -28,10 +28,10 @@ func (r *restoreOptions) dispatch(ctx context.Context) error {
 		return fmt.Errorf("%s has no data of its own to go back to: choose other data with --from, or delete the EtcdCluster", waiting.Name)
 	case waiting != nil && !r.confirmation.cancel && !r.point.standby:
 		r.inPlace = false
-		r.readFrom(ctx)
+		r.classifySource(ctx)
 		return r.bootstrapWaitingCluster(ctx, waiting)
 	case r.inPlace:
-		r.readFrom(ctx)
+		r.classifySource(ctx)
 		return r.restoreInPlace(ctx)
 	}
 	return r.run(ctx)
