@@ -2,7 +2,9 @@ package plugin
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -274,4 +276,24 @@ func TestStatusAndDoctorShowARequest(t *testing.T) {
 	}
 	waiting := servingEnv("").after(asks(earlierToken), acceptsRequest).state.Cluster
 	golden(t, "status-restore-waits", status.Recorded(waiting, now).Text(ui.Page{Width: 100}))
+}
+
+func TestRecoverPrintsOnlyTheRequestedFormat(t *testing.T) {
+	recovering := withSnapshots(lossEnv(asks(lossToken))).after(acceptsRequest)
+	for line, tc := range map[string]struct {
+		env   testEnv
+		steps []operatorStep
+		want  v1alpha2.RecoveryPhase
+	}{
+		"recover demo -o json --yes":    {lossEnv(nil), []operatorStep{acceptsRequest, endsRequest}, v1alpha2.RecoveryGrowing},
+		"recover demo -o json --cancel": {recovering, []operatorStep{endsRequest}, v1alpha2.RecoveryFailed},
+	} {
+		tc.env.errOut = io.Discard
+		out, _ := tc.env.play(t, line, tc.steps...)
+		_, stdout, _ := strings.Cut(out, "\n")
+		var got v1alpha2.RecoveryStatus
+		if err := json.Unmarshal([]byte(stdout), &got); err != nil || got.Phase != tc.want {
+			t.Errorf("got the phase %q (%v), want %s:\n%s", got.Phase, err, tc.want, out)
+		}
+	}
 }

@@ -117,6 +117,7 @@ cluster keeps its name, Services, certificates and users. The old PVCs are retai
 newer data, the command uses a snapshot only if --expect or --from names it.
 
 After Ctrl-C, the request stays active until --valid-for expires. --cancel cancels it, and fails if it is too late.
+With -o json or yaml, --yes, --cancel and --drill print status.recovery when they succeed, and their text goes to stderr.
 
 A cluster whose members can still come back is not recovered: repair them instead. If you know that a node is powered
 off, name it with --node-off. Only --force abandons members that could come back, and any data that only they have.
@@ -142,14 +143,17 @@ majority, recovers the copy, compares its data, and deletes it. The copy needs a
 			if r.kube, err = s.Kubernetes(); err != nil {
 				return err
 			}
-			if !drill {
-				r.yes = r.yes && !s.DryRun
-				return r.run(cmd.Context())
+			if drill {
+				if !r.timeout.isSet {
+					r.timeout.Duration = drillTimeout
+				}
+				return r.withResult(cmd.Context(), r.drill)
 			}
-			if !r.timeout.isSet {
-				r.timeout.Duration = drillTimeout
+			r.yes = r.yes && !s.DryRun
+			if r.yes || r.cancel {
+				return r.withResult(cmd.Context(), r.run)
 			}
-			return r.drill(cmd.Context())
+			return r.run(cmd.Context())
 		},
 	}
 	flags := cmd.Flags()

@@ -28,6 +28,24 @@ type recoverOptions struct {
 	timeout optionalDuration
 	output  string
 	from    string
+
+	lastSeen *v1alpha2.RecoveryStatus // in the last read of the cluster
+}
+
+// withResult runs an action that reports its progress as text. With -o json or yaml, that text goes to stderr, and stdout gets
+// status.recovery.
+func (r *recoverOptions) withResult(ctx context.Context, action func(context.Context) error) error {
+	session, format := r.Session, r.output
+	if !cli.IsMachineReadable(format) {
+		return action(ctx)
+	}
+	r.Session = new(*session)
+	r.Out = r.ErrOut
+	r.output = "text"
+	if err := action(ctx); err != nil {
+		return err
+	}
+	return session.Print(cli.Result{Object: r.lastSeen}, format)
 }
 
 func (r *recoverOptions) run(ctx context.Context) error {
@@ -194,5 +212,9 @@ func (r *recoverOptions) submitPreviewed(ctx context.Context, preview *recoveryP
 }
 
 func (r *recoverOptions) get(ctx context.Context) (*v1alpha2.EtcdCluster, error) {
-	return remote.GetCluster(ctx, r.kube, r.key)
+	c, err := remote.GetCluster(ctx, r.kube, r.key)
+	if err == nil {
+		r.lastSeen = c.Status.Recovery
+	}
+	return c, err
 }
