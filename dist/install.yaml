@@ -4010,7 +4010,7 @@ spec:
                 description: DefaultNetworkPolicy is true if the cluster admits only
                   its own namespace whenever clients need neither a certificate nor
                   a password. It is set at the bootstrap. Clusters that were taken
-                  over or have joined lack it, and so may those of an earlier release.
+                  over or have joined lack it, and a stored one may.
                 type: boolean
               externalEndpoints:
                 description: ExternalEndpoints are the addresses and ports at which
@@ -6142,8 +6142,7 @@ spec:
               spreadWithNodeAffinity:
                 description: SpreadWithNodeAffinity is true if a node affinity alone
                   does not disable the default spreading of members. It is set when
-                  the cluster is created. Clusters of an earlier release may lack
-                  it.
+                  the cluster is created. A stored cluster may lack it.
                 type: boolean
               standby:
                 description: Standby says how far a standby has followed its archive.

@@ -62,12 +62,12 @@ type EtcdClusterStatus struct {
 	InitialMembers []string `json:"initialMembers,omitempty"`
 
 	// SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading of members. It is set when the cluster
-	// is created. Clusters of an earlier release may lack it.
+	// is created. A stored cluster may lack it.
 	// +optional
 	SpreadWithNodeAffinity bool `json:"spreadWithNodeAffinity,omitempty"`
 
 	// DefaultNetworkPolicy is true if the cluster admits only its own namespace whenever clients need neither a certificate nor a password.
-	// It is set at the bootstrap. Clusters that were taken over or have joined lack it, and so may those of an earlier release.
+	// It is set at the bootstrap. Clusters that were taken over or have joined lack it, and a stored one may.
 	// +optional
 	DefaultNetworkPolicy bool `json:"defaultNetworkPolicy,omitempty"`
 

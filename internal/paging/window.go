@@ -2,7 +2,8 @@ package paging
 
 import "strings"
 
-// A range may have countedKeys, or countedPages times the keys of a page. With more, it gets narrower.
+// For each page, etcd counts all keys of its range, and blocks writes meanwhile. A range may have countedKeys, or countedPages times the
+// keys of a page. With more, it gets narrower.
 const (
 	countedKeys  = 4096
 	countedPages = 4
@@ -12,9 +13,9 @@ const (
 // key, and the next such group. With depth 7, the range from /pods/a12 ends before /pods/c.
 type window struct {
 	end     string // of the whole read
-	depth   int
-	crowded int // a depth at which the range was too wide
-	step    int // by which the depth fell last
+	depth   int    // length of the shared prefix: a greater depth is a narrower range
+	crowded int    // the last depth at which the range had too many keys; 0 if there is none
+	step    int    // by how much widen has lowered the depth last
 }
 
 // narrow follows a full page. If its range was too wide, the next one is only as wide as the page.
@@ -31,17 +32,17 @@ func (w *window) widen(r Result, pageKeys int64) {
 	if r.Keys > 0 {
 		w.step = 0
 	}
-	if r.Keys > pageKeys/countedPages {
+	if r.Keys > pageKeys/countedPages { // the range has filled a good part of a page, so it is wide enough
 		return
 	}
-	if w.depth <= w.crowded {
+	if w.depth <= w.crowded { // the read has left the crowded keys behind
 		w.crowded = 0
 	}
 	w.step = max(1, min(2*w.step, (w.depth-w.crowded)/2))
 	w.depth = max(0, w.depth-w.step)
 }
 
-// endFor returns the end of the range that begins at a key.
+// endFor returns the end of the range that begins at a key. It first limits the depth to the length of that key.
 func (w *window) endFor(from string) string {
 	w.depth = min(w.depth, len(from))
 	to := prefixEnd(prefixEnd(from[:w.depth]))

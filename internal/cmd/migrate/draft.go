@@ -65,6 +65,7 @@ func (d *draft) note(format string, args ...any) {
 	d.notes = appendUnique(d.notes, fmt.Sprintf(format, args...))
 }
 
+// refuse records an obstacle. The inspection goes on, so that the user sees all of them at once.
 func (d *draft) refuse(format string, args ...any) {
 	d.obstacles = appendUnique(d.obstacles, printable.Line(fmt.Sprintf(format, args...)))
 }

@@ -38,7 +38,7 @@ type oldEtcd struct {
 	statuses       []etcd.Status // in the order of the endpoints
 	authentication bool
 	planes         map[identity.Plane]*oldPlane
-	isInOtherJoin  bool
+	isInOtherJoin  bool         // another EtcdCluster is already joining it
 	release        *helmRelease // nil unless Helm has installed the source
 }
 
@@ -61,7 +61,8 @@ func (j *joiner) dialOld(ctx context.Context, address string) (net.Conn, error) 
 	return j.dial(ctx, address)
 }
 
-// inspect reads the old etcd, and fills in the draft and the record. It changes nothing.
+// inspect reads the old etcd, and fills in the new EtcdCluster (draft) and the record of the old one. It changes nothing. Each part uses
+// what the earlier ones have found.
 func (j *joiner) inspect(ctx context.Context) error {
 	for _, part := range []func(context.Context) error{
 		j.readPods, j.readCertificates, j.readAccess, j.probeMembers, j.draftCluster, j.checkNetwork, j.findServices, j.checkGuards,
@@ -286,7 +287,9 @@ func (j *joiner) draftCluster(ctx context.Context) error {
 		j.enableAuth(old.target)
 	}
 	j.keepSignedTokens(spec)
-	err := j.mergeManifest(j.manifest)
+	if err := j.mergeManifest(j.manifest); err != nil {
+		return err
+	}
 	if !oldSize.IsZero() && spec.Storage.Size.Cmp(oldSize) > 0 && j.specFromFile.Storage.Size.IsZero() {
 		j.note("the volumes grow from %s to %s, because a full database has to fit twice", &oldSize, &spec.Storage.Size)
 	}
@@ -294,7 +297,7 @@ func (j *joiner) draftCluster(ctx context.Context) error {
 		Endpoints: slices.Sorted(slices.Values(old.endpoints)), ClusterID: observe.FormatID(old.list.ClusterID),
 		PeerAutoTLS: j.hasSelfSignedPeers(), Stage: v1alpha2.JoinLearn,
 	}
-	return err
+	return nil
 }
 
 // inheritSpec copies the old members' configuration. It copies no labels, because the old Services would then select the new Pods.
@@ -344,6 +347,7 @@ func isDefaultToleration(t corev1.Toleration) bool {
 func (j *joiner) inheritClusterSpec(ctx context.Context) error {
 	old, spec := j.old.cluster, &j.cluster.Spec
 	old.Spec.DeepCopyInto(spec)
+	// These belong to the old cluster alone: its data, its certificates and its Services.
 	spec.Bootstrap = nil
 	spec.Recovery = nil
 	spec.TLS = nil

@@ -62,7 +62,7 @@ func (r *Reconciler) recordTimedOutStep(c *v1alpha2.EtcdCluster, d model.Decisio
 	}
 }
 
-// recordConditionEvents records an Event when a volume turns out too small for the quota or the WAL, when etcd has run out
+// recordConditionEvents records an Event when a volume turns out too small for the quota or the WAL, or cannot grow, when etcd has run out
 // of space, and when a downgrade lacks consent.
 func (r *Reconciler) recordConditionEvents(before, after *v1alpha2.EtcdCluster) {
 	newMessage := func(kind, reason string) (string, bool) {

@@ -37,7 +37,7 @@ import (
 
 var errIncompleteSecret = errors.New("the Secret lacks keys")
 
-// nameSuccessor reserves the ordinal of the next successor.
+// nameSuccessor reserves the ordinal of the next successor. If that shares an old PVC (Beside), it records those that have failed (Tried).
 func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, observed model.Cluster, step model.NameSuccessor) error {
 	next := &v1alpha2.RecoverySuccessor{
 		Ordinal: s.LastOrdinal + 1, Since: metav1.NewTime(r.Now()), Beside: step.Beside, Speculative: step.Speculative,
@@ -70,15 +70,18 @@ func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State
 	return r.recordUnusedData(ctx, pvc, append(storage.UnusedDataOf(pvc), own))
 }
 
+// createSuccessorPod creates the Pod that restores the named source. The Pod carries the spec of its future EtcdMember, which is created
+// only after the point of no return.
 func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, name string) error {
 	source := s.Recovery().FindRecoverySource(name)
 	m := s.Recovery().SuccessorMember()
 	restore := source.Restore.DeepCopy()
-	m.Spec.Restore = restore
 	restore.Prepared = true
 	restore.RevisionBump, restore.MinRevision = observe.RevisionsOfRestore(s.Cluster, intent.IsInitialRestore(s.Cluster), r.Now())
-	p := resource.SuccessorPlan{Member: m.Spec, Source: name, RemovedUsers: intent.RemovedUsers(s.Cluster)}
+	p := resource.SuccessorPlan{Source: name, RemovedUsers: intent.RemovedUsers(s.Cluster)}
 	restore.Access, p.Root = s.Recovery().RestoredAccess(restore)
+	m.Spec.Restore = restore
+	p.Member = m.Spec
 	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent(s.Cluster)}
 	in.IsChosen = s.Recovery().IsChosen(source)
 	for _, other := range s.Recovery().Sources { // another volume may turn out to be the newest
@@ -126,7 +129,7 @@ func (r *Reconciler) recordSuccessor(ctx context.Context, s *observe.State) erro
 		grant.VolumeUID = string(s.Recovery().SuccessorPVC().UID)
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		intent.SuccessorOf(&v1alpha2.EtcdCluster{Status: *st}).Grant = grant
+		intent.SuccessorOf(&v1alpha2.EtcdCluster{Status: *st}).Grant = grant // the result points into st
 	})
 }
 

@@ -77,15 +77,18 @@ func (s DataSource) IsAsNewAs(other DataSource) bool {
 	return s.Name == other.Original || s.EndsLike(other.Position) || (s.ClusterID == other.ClusterID && !other.IsNewerThan(s))
 }
 
+// HasLog reports whether the end of a Raft log was read. A backup has none.
+func (p Position) HasLog() bool { return p.Index > 0 }
+
 // HasLongerLogThan reports whether both are Raft logs of the same cluster, and p would win an election against other.
 func (p Position) HasLongerLogThan(other Position) bool {
-	areLogs := p.Index > 0 && other.Index > 0 && p.ClusterID == other.ClusterID
+	areLogs := p.HasLog() && other.HasLog() && p.ClusterID == other.ClusterID
 	return areLogs && (p.Term > other.Term || (p.Term == other.Term && p.Index > other.Index))
 }
 
 // EndsLike reports whether two Raft logs end with the same entry. Raft guarantees that all earlier entries are then the same too.
 func (p Position) EndsLike(other Position) bool {
-	return p.Index > 0 && p.ClusterID == other.ClusterID && p.Term == other.Term && p.Index == other.Index
+	return p.HasLog() && p.ClusterID == other.ClusterID && p.Term == other.Term && p.Index == other.Index
 }
 
 // FindSource returns the data source with this name.

@@ -94,7 +94,7 @@ func (s DeleteLeftover) effect() Effect {
 	return onData(DeletesData, s.Name)
 }
 
-// The other steps neither change etcd's member list, nor stop a member, nor delete or copy data.
+// The other steps add, promote, remove and stop no member, and neither delete nor copy data.
 
 func (AdoptVolume) effect() Effect            { return Effect{} }
 func (Apply) effect() Effect                  { return Effect{} }

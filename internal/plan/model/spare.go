@@ -13,7 +13,7 @@ import (
 //	voters   learner
 //	a b c    spare s    c is unreachable. Because s is ready, c counts as lost after seconds, and is removed.
 //	a b      spare s    s still responds, and is enlisted.
-//	a b      s          The rule "join" checks s again, and promotes it. If s has just died, a and b are still a quorum.
+//	a b      s          BringUpNewMember checks s again, and promotes it. If s has just died, a and b are still a quorum.
 //	a b s    spare t    The cluster is whole again, and gets a new spare.
 type Spare struct {
 	Wanted     bool
@@ -23,7 +23,7 @@ type Spare struct {
 
 	GracePeriod  time.Duration // spec.memberReplacement.spareGracePeriodSeconds
 	NeedsOwnZone bool          // no two members may run in one zone
-	OnKarpenter  bool          // Karpenter has created the node of a member
+	OnKarpenter  bool          // Karpenter has created the node of a member; it adds no node for a Pod that excludes nodes by name
 	Quota        int64         // quota of a new spare, without its margin; may exceed that of running voters after volume growth
 }
 

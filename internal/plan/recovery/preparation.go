@@ -149,7 +149,7 @@ func hasStaleCopy(n model.Successor, source model.DataSource) bool {
 		return false
 	}
 	if source.InUse {
-		return n.Copy.Index == 0 || (!source.EndsLike(n.Copy.Position) && source.IsNewerThan(n.Copy))
+		return !n.Copy.HasLog() || (!source.EndsLike(n.Copy.Position) && source.IsNewerThan(n.Copy))
 	}
 	return !source.EndsLike(n.Copy.Position)
 }

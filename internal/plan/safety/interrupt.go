@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// interruptionInvariants say which invariant has to hold before which interruption.
+// interruptionInvariants say which invariant has to hold before which interruption. The gate skips them for a member that
+// IsFreeToRestart.
 //
 // The waits cannot deadlock: a restart waits only for a quorum, a defragmentation for a restart, and a comparison or the plugin for a
 // defragmentation. A full database blocks all writes, so its defragmentation waits for no snapshot, learner or rollout.

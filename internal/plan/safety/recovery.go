@@ -27,11 +27,12 @@ func PlannedData(c model.Cluster) (model.DataSource, bool) {
 func LossBoundOf(r model.Recovery, s model.DataSource) model.LossBound {
 	logs := 0
 	for _, other := range r.Sources {
-		if other.Voter && other.State == model.Read && other.Index > 0 && other.ClusterID == s.ClusterID && !other.HasLongerLogThan(s.Position) {
+		isLogOfVoter := other.Voter && other.State == model.Read && other.HasLog() && other.ClusterID == s.ClusterID
+		if isLogOfVoter && !other.HasLongerLogThan(s.Position) {
 			logs++
 		}
 	}
-	return model.LossBound{Name: s.Name, CurrentAt: s.CurrentAt, Complete: s.Index > 0 && s.IsSound() && IsDataComplete(r.Voters, logs)}
+	return model.LossBound{Name: s.Name, CurrentAt: s.CurrentAt, Complete: s.HasLog() && s.IsSound() && IsDataComplete(r.Voters, logs)}
 }
 
 // IsWithinLossBound reports whether a recovery from s, the newest source, loses no more than the user has confirmed.
@@ -43,7 +44,8 @@ func IsWithinLossBound(r model.Recovery, agreed model.LossBound, s model.DataSou
 	confirmed, _ := model.FindSource(r.Sources, agreed.Name)
 	wasConfirmedRead := confirmed.State == model.Read && !confirmed.IsSilent() && MayUseSource(r, confirmed)
 	isAsRecent := !agreed.CurrentAt.IsZero() && !s.CurrentAt.Before(agreed.CurrentAt)
-	return agreed.Name == "" || agreed.Name == s.Name || wasConfirmedRead || isAsRecent
+	hasNoBound := agreed.Name == "" // no source is recorded yet
+	return hasNoBound || agreed.Name == s.Name || wasConfirmedRead || isAsRecent
 }
 
 // IsDataComplete reports whether that many voters' Raft logs are sure to include every acknowledged write. A quorum has stored each such

@@ -11,11 +11,11 @@ import (
 // IsSnapshotName reports whether the operator could have given this name to a stored snapshot.
 var IsSnapshotName = regexp.MustCompile(`^[a-z0-9.-]+\.db(\.zst)?(\.age)?$`).MatchString
 
-// Listing says which snapshots a prefix has, in the few bytes that a Report can spare. It has hashes in place of names. Of more than
-// maxListed snapshots it covers a range of hashes, and each task chooses another range.
+// Listing says which snapshots a prefix has, in the few bytes that a termination message can spare. It has hashes in place of names. Of
+// more than maxListed snapshots it covers a range of hashes, and each task chooses another range.
 type Listing struct {
-	Warm []byte `json:"warm,omitempty"` // hashes, one after the other
-	Cold []byte `json:"cold,omitempty"`
+	Warm []byte `json:"warm,omitempty"` // hashes of the readable snapshots, one after the other
+	Cold []byte `json:"cold,omitempty"` // of those in a cold storage class, such as Glacier
 	// It covers the hashes from From to From+Span. They wrap around after maxHash.
 	From uint32 `json:"from"`
 	Span uint32 `json:"span"`

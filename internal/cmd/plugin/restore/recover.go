@@ -95,7 +95,8 @@ func (r *recoverOptions) getAfterCancellation(ctx context.Context) (*v1alpha2.Et
 	return r.awaitOperator(ctx, func(c *v1alpha2.EtcdCluster) bool { return !isRequestEnding(c) })
 }
 
-// isRequestEnding reports whether the operator has yet to process a cancellation, or to issue a new token after the last request.
+// isRequestEnding reports whether the operator has yet to process a cancellation, or to issue a new token after the last request. Each
+// request needs an unused status.quorumLoss.token.
 func isRequestEnding(c *v1alpha2.EtcdCluster) bool {
 	loss := c.Status.QuorumLoss
 	tokenUsed := loss != nil && unfinishedRequest(c) == nil && recoveryStatusFor(c, loss.Token) != nil
@@ -137,7 +138,7 @@ func (r *recoverOptions) previewOfUnfinished(c *v1alpha2.EtcdCluster, current *v
 	}
 	if r.validFor.isSet {
 		preview.notes = append(preview.notes, "--valid-for does not change an existing request")
-		r.validFor = defaultValidity
+		r.validFor = defaultValidity // so that the suggested command omits it
 	}
 	return preview, nil
 }
@@ -149,7 +150,7 @@ func (r *recoverOptions) chooseSource(ctx context.Context, preview *recoveryPrev
 	case listed.Kind == v1alpha2.DataOnVolume:
 		preview.data = listed
 		preview.request.Volumes = []string{r.from}
-	case listed.Kind != v1alpha2.DataInMember:
+	case listed.Kind != v1alpha2.DataInMember: // a backup, whether the status lists it or not
 		restore := &restoreOptions{Session: r.Session, kube: r.kube, from: r.from, cluster: preview.cluster}
 		if listed.Kind == v1alpha2.DataInArchive {
 			restore.from, restore.matchesArchive = preview.listedArchive(listed.Name)
