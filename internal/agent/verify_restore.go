@@ -140,6 +140,9 @@ var failureSigns = []struct {
 	{"version mismatch", task.SnapshotDamaged},
 	{"unexpected page", task.SnapshotDamaged},
 	{"file size too small", task.SnapshotDamaged},
+	{"but self identifies as", task.SnapshotDamaged},
+	{"unexpected type/flags", task.SnapshotDamaged},
+	{"failed to unmarshal mvccpb.KeyValue", task.SnapshotDamaged},
 }
 
 // explainRefusal replaces a Refusal of the launcher by its message and the reason of the task. Other errors count as Interrupted.

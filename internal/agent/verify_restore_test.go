@@ -216,8 +216,12 @@ const workingEtcdutl = `for a; do case $a in --data-dir=*) dir=${a#*=}/member;; 
 func TestTheOutputOfEtcdutlAndEtcdDecidesWhyARestoreFailed(t *testing.T) {
 	const stackTrace = `i=0; while [ $((i+=1)) -lt 100 ]; do echo "go.etcd.io/etcd/server/storage/backend/backend.go:$i"; done`
 	for script, want := range map[string]task.Reason{
-		"echo 'snapshot file integrity check failed' >&2; exit 1":               task.SnapshotDamaged,
-		"echo 'invalid database'; " + stackTrace + "; echo 'panic: no'; exit 2": task.SnapshotDamaged,
+		"echo 'snapshot file integrity check failed' >&2; exit 1":                                  task.SnapshotDamaged,
+		"echo 'invalid database'; " + stackTrace + "; echo 'panic: no'; exit 2":                    task.SnapshotDamaged,
+		"echo 'panic: assertion failed: Page expected to be: 9, but self identifies as 0'; exit 2": task.SnapshotDamaged,
+		"echo 'panic: assertion failed: page 9: has unexpected type/flags: 0'; exit 2":             task.SnapshotDamaged,
+		"echo 'failed to unmarshal mvccpb.KeyValue'; exit 1":                                       task.SnapshotDamaged,
+
 		"kill -KILL $$": task.Interrupted,
 		"echo 'runtime: out of memory' >&2; exit 2":           task.Interrupted,
 		"echo 'invalid database: input/output error'; exit 1": task.Interrupted,
