@@ -226,6 +226,15 @@ func (s *State) VoterClient() etcd.Client {
 	return nil
 }
 
+// VoterClientInTurn returns VoterClient in turn 0. Each later turn has a healthy voter, in rotation.
+func (s *State) VoterClientInTurn(turn int) etcd.Client {
+	voters := slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return !m.Probe.Healthy || m.Probe.Status.Learner })
+	if turn <= 0 || len(voters) == 0 {
+		return s.VoterClient()
+	}
+	return voters[turn%len(voters)].Probe.Client
+}
+
 // NewestClient returns a connection to the healthy voter with the newest version. The end of a downgrade is requested
 // there, because etcd 3.5 does not always respond to that request before the downgrade is over.
 func (s *State) NewestClient() etcd.Client {

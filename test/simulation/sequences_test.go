@@ -3,6 +3,7 @@ package simulation
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcd/etcdfake"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
@@ -112,6 +114,21 @@ func TestRevertedChangeCausesNoRestart(t *testing.T) {
 	if w.must(w.store.Get(t.Context(), client.ObjectKeyFromObject(outdated), after)); after.UID != before.UID {
 		t.Errorf("%s was restarted without a reason", outdated.Name)
 	}
+}
+
+// A leader can count a restarted peer as inactive for good, although they replicate. It then refuses every new member.
+func TestClusterGrowsAlthoughItsLeaderMisjudgesAPeer(t *testing.T) {
+	w := newWorld(t, 1)
+	w.createAndSettle(3, "")
+	w.etcd.Inject(func(c etcdfake.Call) etcdfake.Fault {
+		if c.Method == "AddLearner" && strings.Contains(c.Endpoint, "//"+w.leader()+".") {
+			return etcdfake.Fault{Err: etcd.ErrUnhealthyCluster}
+		}
+		return w.faults.failCall(c)
+	})
+	w.scale(5)
+	w.waitFor("five members serve", func() bool { return w.countServing() == 5 && w.ready() })
+	w.verify()
 }
 
 // The volume of a new member is rejected. Meanwhile another member is lost. Its replacement must not wait for the volume.

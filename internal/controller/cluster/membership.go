@@ -36,9 +36,15 @@ func callEtcd(
 	return nil
 }
 
-func addLearner(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) error {
+// addTurn is how long one voter is asked to add a learner. It is well above etcd's HealthInterval.
+const addTurn = 30 * time.Second
+
+// addLearner asks the leader first, and later each voter in turn. The asked voter checks its own connections, and may be wrong for good: if
+// a request to the old address of a restarted peer fails late, it counts that peer as inactive until their streams break again.
+func (r *Reconciler) addLearner(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) error {
 	doing := "add " + m.Name + " as a learner"
-	return callEtcd(ctx, s.VoterClient(), doing, etcd.ErrPeerURLExists, func(ctx context.Context, c etcd.Client) error {
+	voter := s.VoterClientInTurn(int(r.Now().Sub(m.CreationTimestamp.Time) / addTurn))
+	return callEtcd(ctx, voter, doing, etcd.ErrPeerURLExists, func(ctx context.Context, c etcd.Client) error {
 		_, err := c.AddLearner(ctx, m.Spec.PeerURL)
 		return err
 	})

@@ -226,7 +226,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed m
 
 	// etcd.
 	case model.AddLearner:
-		return addLearner(ctx, s, s.Find(step.Name).Object)
+		return r.addLearner(ctx, s, s.Find(step.Name).Object)
 	case model.Nudge:
 		return nudgeLearner(ctx, s, step.Member)
 	case model.Promote:
