@@ -116,7 +116,7 @@ func TestRevertedChangeCausesNoRestart(t *testing.T) {
 	}
 }
 
-// A leader can count a restarted peer as inactive for good, although they replicate. It then refuses every new member.
+// A leader can count a restarted peer as inactive permanently, although they replicate. It then refuses every new member.
 func TestClusterGrowsAlthoughItsLeaderMisjudgesAPeer(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")

@@ -39,7 +39,7 @@ func callEtcd(
 // addTurn is how long one voter is asked to add a learner. It is well above etcd's HealthInterval.
 const addTurn = 30 * time.Second
 
-// addLearner asks the leader first, and later each voter in turn. The asked voter checks its own connections, and may be wrong for good: if
+// addLearner asks the leader first, and later each voter in turn. The asked voter checks its own connections, and may stay wrong: if
 // a request to the old address of a restarted peer fails late, it counts that peer as inactive until their streams break again.
 func (r *Reconciler) addLearner(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) error {
 	doing := "add " + m.Name + " as a learner"
