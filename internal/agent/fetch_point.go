@@ -210,7 +210,7 @@ func (f pointFetch) loadAtLeast(ctx context.Context, from archive.Archive, targe
 
 // newestNearby returns the newest point of a timeline that a TargetError suggests.
 func newestNearby(err error, timeline string) (newest archive.Point, ok bool) {
-	if bad, ok := errors.AsType[*archive.TargetError](err); ok {
+	if bad, isBadTarget := errors.AsType[*archive.TargetError](err); isBadTarget {
 		for _, p := range bad.Nearest {
 			if p.Timeline == timeline && p.Revision > newest.Revision {
 				newest = p
