@@ -164,7 +164,8 @@ func MinPingInterval(o *v1alpha2.EtcdOptions) time.Duration {
 // TunedFlags returns the flags that follow from the version and from the users' options.
 func TunedFlags(version string, o *v1alpha2.EtcdOptions) []string {
 	flags := OptionFlags(o, version)
-	if flag, known := minorFlags[etcdversion.MinorOf(version)]; known && !etcdversion.IsOlder35(version, 5) { // 3.5.0 to 3.5.4 would not start with it
+	// 3.5.0 to 3.5.4 would not start with this flag.
+	if flag, known := minorFlags[etcdversion.MinorOf(version)]; known && !etcdversion.IsOlder35(version, 5) {
 		flags = append(flags, flag)
 	}
 	return flags

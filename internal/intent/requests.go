@@ -89,7 +89,8 @@ func SkippedPatches(c *v1alpha2.EtcdCluster) (versions []string) {
 // MissingConsent returns the value for the annotation allow-downgrade that c needs before its members go back to a version, or "" if it
 // needs none. Helm and Flux roll a release back for any of its objects, long after etcd's upgrade has finished.
 func MissingConsent(c *v1alpha2.EtcdCluster, version string) string {
-	if c.Status.Template == nil || !etcdversion.IsOlder(etcdversion.MinorOf(version), etcdversion.MinorOf(c.Status.Template.Version)) || mayDowngradeTo(c, version) {
+	if c.Status.Template == nil || !etcdversion.IsOlder(etcdversion.MinorOf(version), etcdversion.MinorOf(c.Status.Template.Version)) ||
+		mayDowngradeTo(c, version) {
 		return ""
 	}
 	consent := version

@@ -99,10 +99,12 @@ func TestPlanOfAJoinHasTheOldSettingsAndChangesNothing(t *testing.T) {
 
 func TestJoinKeepsTheTolerationsThatUsersHaveSet(t *testing.T) {
 	tolerate := func(taint string, seconds int64) corev1.Toleration {
-		return corev1.Toleration{Key: taint, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute, TolerationSeconds: &seconds}
+		return corev1.Toleration{Key: taint, Operator: corev1.TolerationOpExists, TolerationSeconds: &seconds}
 	}
 	own := tolerate(corev1.TaintNodeUnreachable, 3600)
-	w := newJoinWorld(t, func(s *scene) { s.pod.Spec.Tolerations = []corev1.Toleration{own, tolerate(corev1.TaintNodeNotReady, 300)} })
+	w := newJoinWorld(t, func(s *scene) {
+		s.pod.Spec.Tolerations = []corev1.Toleration{own, tolerate(corev1.TaintNodeNotReady, 300)}
+	})
 	w.must(w.run("plan"))
 	expectText(t, &w.out, corev1.TaintNodeUnreachable, "tolerationSeconds: 3600")
 	if strings.Contains(w.out.String(), corev1.TaintNodeNotReady) {
