@@ -29,8 +29,8 @@ type File struct {
 // Create begins a regular file that only its owner may read. The file appears with Commit, which follows no symbolic link.
 func Create(name string, overwrite bool) (File, error) {
 	partial, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*.tmp")
-	if err != nil {
-		return File{}, fmt.Errorf("create the file: %w", err)
+	if err != nil { // a PathError, which names the temporary file
+		return File{}, fmt.Errorf("create a file in %s: %w", filepath.Dir(name), errors.Unwrap(err))
 	}
 	commit := func() error {
 		if err := errors.Join(partial.Sync(), partial.Close()); err != nil {
