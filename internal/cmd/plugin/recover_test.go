@@ -54,6 +54,10 @@ func TestTheLossOfAQuorumIsDescribed(t *testing.T) {
 				State: v1alpha2.PreparationComplete, Message: "the new member demo-r8w5n has restored " + c.Status.QuorumLoss.Data.Name,
 			}
 		},
+		"recover-stopping": func(c *v1alpha2.EtcdCluster) {
+			c.Status.QuorumLoss.Permanent = false
+			c.Status.QuorumLoss.Members[2].Message = "VolumeTerminating: PVC data-" + names[2] + " is terminating"
+		},
 		"recover-away":     func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Permanent = false },
 		"recover-complete": func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Data.Complete = true },
 		"recover-no-data":  func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Data = nil },

@@ -38,6 +38,12 @@ func (c Cluster) IsQuorumGone() bool {
 	return c.IsFormed() && !c.HasMemberList && (hasNoVoter || c.Count(c.isGone) > quorum.Tolerance(c.Voters()))
 }
 
+// IsQuorumGoing reports whether IsQuorumGone will hold once the Pods that are stopping have stopped, because their PVCs are deleted.
+func (c Cluster) IsQuorumGoing() bool {
+	losesData := func(m Member) bool { return c.isGone(m) || (IsVoter(m) && HoldsDeletedVolume(m) && m.Stopping()) }
+	return c.Count(losesData) > quorum.Tolerance(c.Voters())
+}
+
 // HasLostQuorum reports whether a formed cluster has lost its quorum, whether for a while or permanently.
 func (c Cluster) HasLostQuorum() bool {
 	return c.IsFormed() && !c.HasMemberList && !c.IsAccessDenied() && c.HealthyVoters() < quorum.Size(c.Voters()) && !c.Recovery.HasStopped()

@@ -38,6 +38,9 @@ func reportUnreachableVoters(c model.Cluster) (model.Decision, bool) {
 	switch {
 	case c.IsQuorumGone():
 		return model.Stall(reasons.QuorumLost, voterSummary(c)+"; the cluster cannot recover by itself: "+AdviseRecovery(c))
+	case c.IsQuorumGoing():
+		return model.WaitFor(reasons.QuorumLost, "too many voters are stopping with a deleted PVC, so the cluster cannot recover by itself. "+
+			"Once they have stopped: "+AdviseRecovery(c), model.EtcdDelay)
 	case starting >= need && !c.IsOverdue():
 		return model.WaitFor(reasons.Starting, "the cluster is starting and not available yet: "+voterSummary(c), model.EtcdDelay)
 	case c.IsQuorumUnknown():

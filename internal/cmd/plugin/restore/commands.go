@@ -118,6 +118,7 @@ newer data, the command uses a snapshot only if --expect or --from names it.
 
 After Ctrl-C, the request stays active until --valid-for expires. --cancel cancels it, and fails if it is too late.
 With -o json or yaml, --yes, --cancel and --drill print status.recovery when they succeed, and their text goes to stderr.
+Fields that the API reference leaves out are the operator's own records, and may change.
 
 A cluster whose members can still come back is not recovered: repair them instead. If you know that a node is powered
 off, name it with --node-off. Only --force abandons members that could come back, and any data that only they have.

@@ -246,7 +246,11 @@ func (preview *recoveryPreview) nextText(p ui.Page) string {
 	case remote.DesiredMembers(c) == 0:
 		advice = c.Name + " is paused: set spec.replicas above 0, and then use:"
 	case preview.needsForce() && len(preview.request.NodesOff) == 0:
-		return p.Field("Next", "repair the members: the cluster serves again as soon as a majority runs, so the operator refuses this plan. "+
+		if preview.hasDeletedVolume() {
+			advice = "if the Pods with a deleted PVC are stopping, repeat this command once they are gone. Otherwise, "
+		}
+		return p.Field("Next", advice+
+			"repair the members: the cluster serves again as soon as a majority runs, so the operator refuses this plan. "+
 			"If their nodes will not come back, delete these nodes, or name them with --node-off. To abandon the members, add --force", ui.Bold)
 	case preview.data == nil && !preview.alreadyRequested && preview.wrongCopy() != "":
 		advice = "find out which copy has the right data, and name it, as in:"
@@ -270,4 +274,11 @@ func (preview *recoveryPreview) nextText(p ui.Page) string {
 func (preview *recoveryPreview) needsForce() bool {
 	loss := preview.cluster.Status.QuorumLoss
 	return loss != nil && !loss.Permanent && !preview.request.Force && !isRestore(preview.request.Token)
+}
+
+// hasDeletedVolume reports whether a member that is down has its data only until its Pod has stopped.
+func (preview *recoveryPreview) hasDeletedVolume() bool {
+	return slices.ContainsFunc(preview.cluster.Status.QuorumLoss.Members, func(m v1alpha2.RemainingMember) bool {
+		return m.State == v1alpha2.MemberStartable && strings.HasPrefix(m.Message, v1alpha2.FailureVolumeTerminating)
+	})
 }

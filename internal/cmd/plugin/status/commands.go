@@ -30,7 +30,7 @@ const exitCodes = `Exit codes:
   0  healthy, or paused or a standby as requested
   1  error
   2  degraded: it serves, but a member has failed or is slow, an alarm is raised, or the spec needs your attention
-  3  unavailable: it does not serve linearizable reads and writes; or unknown: too few members are reachable
+  3  forming, starting or unavailable: it does not serve; or unknown: too few members are reachable
 With several clusters, the worst one counts.`
 
 func statusCommand(s *cli.Session) *cobra.Command {
