@@ -50,17 +50,17 @@ func reportPaused(c model.Cluster) (model.Decision, bool) {
 	if len(c.RefusedSteps) > 0 {
 		return lifecycle.AwaitObjects(c)
 	}
-	paused := "1 member is paused and keeps its volume; set replicas above 0 to resume it"
+	paused := "1 member is paused and keeps its volume"
 	if n := c.Count(model.IsStaying) - len(lost); n != 1 {
-		paused = fmt.Sprintf("%d members are paused and keep their volumes; set replicas above 0 to resume them", n)
+		paused = fmt.Sprintf("%d members are paused and keep their volumes", n)
 	}
 	d := model.Decision{
 		Step: model.Nothing{}, Status: progress.Ready, Reason: reasons.Paused, Message: paused, RequeueAfter: progress.IdleDelay,
 	}
 	if len(lost) > 0 {
-		d.Message += fmt.Sprintf(", and to replace %d without data%s", len(lost), model.MemberProblems(lost))
+		d.Message += fmt.Sprintf(", and %d without data will be replaced%s", len(lost), model.MemberProblems(lost))
 	}
-	d.Message += recovery.RefusedRecovery(c)
+	d.Message += "; to resume the cluster, run: " + c.ResumeCommand() + recovery.RefusedRecovery(c)
 	return d, true
 }
 

@@ -50,7 +50,7 @@ func isPaused(m model.Member) bool { return m.ShouldPause && m.Recorded && !m.Le
 func resumeUnrecorded(c model.Cluster) (model.Decision, bool) {
 	if c.Want == 0 {
 		return model.Decision{Step: model.Nothing{}, Status: progress.Ready, Reason: reasons.Paused, RequeueAfter: progress.IdleDelay,
-			Message: fmt.Sprintf("%d members are paused; set replicas above 0 to resume them", c.Count(isPaused))}, true
+			Message: fmt.Sprintf("%d members are paused; to resume the cluster, run: %s", c.Count(isPaused), c.ResumeCommand())}, true
 	}
 	return lifecycle.ResumeMembers(c)
 }

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -33,6 +34,12 @@ func MemberProblems(ms []Member) string {
 // Command returns a command of the plugin for this cluster, as users can paste it.
 func (c Cluster) Command(name string, flags ...string) string {
 	return strings.Join(append([]string{"kubectl etcd -n", c.Origin.Namespace, name, c.Origin.Name}, flags...), " ")
+}
+
+// ResumeCommand returns the command that gives a paused cluster its previous size.
+func (c Cluster) ResumeCommand() string {
+	return fmt.Sprintf("kubectl -n %s scale etcdcluster/%s --replicas=%d", c.Origin.Namespace, c.Origin.Name,
+		cmp.Or(c.SizeBeforePause, c.Voters(), 1))
 }
 
 // DescribeFirst returns "NAME does" for the first member that matches, as in "b is being evicted". It returns "" if none does.
