@@ -97,6 +97,17 @@ func TestDoctorListsTheVolumesOfDeletedClusters(t *testing.T) {
 	}
 }
 
+func TestCommandsForADeletedClusterSayHowToGetItBack(t *testing.T) {
+	env := testEnv{state: demoState(3)}
+	env.objects = append(env.objects, retainedPVC("data-a", "old", "1"))
+	for _, command := range []string{"doctor", "status", "recover", "restart"} {
+		_, err := env.run(t, command, "old")
+		if text := fmt.Sprint(err); !strings.Contains(text, "data-a") || !strings.Contains(text, "apply its manifest again") {
+			t.Errorf("%s: got %s", command, text)
+		}
+	}
+}
+
 func TestDoctorDeletesNothingThatIsStillNeeded(t *testing.T) {
 	env := testEnv{state: demoState(3)}
 	restoring := &v1alpha2.EtcdCluster{Namespace: "default", Name: "restoring", UID: "9"}

@@ -41,11 +41,16 @@ func GetCluster(ctx context.Context, from client.Reader, key types.NamespacedNam
 	return c, nil
 }
 
-// ClusterNotFound returns the error for a cluster that does not exist. To help with a typo, it names the clusters that do.
+// ClusterNotFound returns the error for a cluster that does not exist. To help with a typo, it names the clusters that do. For a
+// deleted cluster, it says how to get the data back.
 func ClusterNotFound(ctx context.Context, from client.Reader, key types.NamespacedName) error {
 	var member v1alpha2.EtcdMember
 	if err := from.Get(ctx, key, &member); err == nil {
 		return fmt.Errorf("%s is a member: use the name of its cluster, %s", key.Name, member.Spec.ClusterName)
+	}
+	if retained, _ := RetainedVolumeNames(ctx, from, &v1alpha2.EtcdCluster{Namespace: key.Namespace, Name: key.Name}); retained != nil {
+		return fmt.Errorf("no EtcdCluster %q in namespace %q, but its PVCs are retained: %s. %s",
+			key.Name, key.Namespace, strings.Join(retained, ", "), UndeleteAdvice)
 	}
 	all, err := ListClusters(ctx, from, key.Namespace)
 	switch {

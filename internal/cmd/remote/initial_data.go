@@ -15,6 +15,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
+// UndeleteAdvice says how to get a deleted cluster back from its retained PVCs. Only the manifest has the settings.
+const UndeleteAdvice = "To get the cluster back, apply its manifest again, or install its chart. It then waits, and its status has the " +
+	"command that restores the data"
+
 // RetainedVolumes returns the PVCs that outlive their clusters. It leaves out those that are being deleted.
 func RetainedVolumes(ctx context.Context, from client.Reader, options ...client.ListOption) ([]*corev1.PersistentVolumeClaim, error) {
 	var list corev1.PersistentVolumeClaimList

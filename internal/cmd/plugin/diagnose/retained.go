@@ -119,8 +119,7 @@ func deleteCommand(v storage.ClusterVolumes, withCAs bool) string {
 }
 
 func (r RetainedData) text(p ui.Page) string {
-	const advice = "They may have the only copy of its data. A new cluster of that name waits beside them, and its status has the " +
-		"command that restores them. To delete the data instead, run:"
+	const advice = "They may have the only copy of its data. " + remote.UndeleteAdvice + ". To delete the data instead, run:"
 	found := fmt.Sprintf("PVCs of a deleted cluster, in use from %s: %s", ui.Time(r.Created), strings.Join(r.Volumes, ", "))
 	return fmt.Sprintf("%s (%s)\n", p.Paint(r.Cluster, ui.Bold), r.Namespace) + p.Field("Retained", found, ui.Plain) +
 		p.Field("", advice, ui.Plain) + r.DeleteCommand + "\n"
