@@ -62,7 +62,14 @@ func TestTheLossOfAQuorumIsDescribed(t *testing.T) {
 		"recover-complete": func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Data.Complete = true },
 		"recover-no-data":  func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss.Data = nil },
 		"recover-snapshot": onlySnapshot,
-		"recover-healthy":  func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss = nil },
+		"recover-unknown": func(c *v1alpha2.EtcdCluster) {
+			c.Status.QuorumLoss = nil
+			c.Status.Conditions = []metav1.Condition{
+				{Type: v1alpha2.ConditionAvailable, Status: metav1.ConditionUnknown},
+				{Type: v1alpha2.ConditionReady, Status: metav1.ConditionFalse, Message: "no voter serves the operator's reads"},
+			}
+		},
+		"recover-healthy": func(c *v1alpha2.EtcdCluster) { c.Status.QuorumLoss = nil },
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, err := lossEnv(change).run(t, "recover", "demo")

@@ -26,6 +26,10 @@ func noLossText(c *v1alpha2.EtcdCluster) string {
 		return fmt.Sprintf("%[1]s is paused, so it is unknown whether it has a quorum. Resume it first:\n"+
 			"  kubectl scale --namespace %[2]s etcdcluster/%[1]s --replicas=%[3]d\n", c.Name, c.Namespace, max(c.Status.LastReplicas, 1))
 	}
+	if ready != nil && !isAvailable(c) {
+		return fmt.Sprintf("%[1]s is not available, but the operator has not found that its quorum is lost: %[2]s.\n"+
+			"Follow it with: kubectl etcd status %[1]s -w\n", c.Name, ready.Message)
+	}
 	return fmt.Sprintf("%[1]s has not lost its quorum, so there is nothing to recover.\n"+
 		"To go back to earlier data, use: kubectl etcd restore %[1]s --in-place --from SNAPSHOT\n", c.Name)
 }
