@@ -165,3 +165,10 @@ func TestARejectedOperatorIsNotPromisedRestartsOfMembersInMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestARejectedOperatorSaysWhenMembersWithoutSecretsRestart(t *testing.T) {
+	p := Plane{Now: trustNow, Grace: time.Minute, Want: TrustedCAs{"new"}, Members: []Member{{SecretLost: true}}}
+	if got := p.explainRejectedOperator(); !strings.Contains(got, "until "+p.formatTimeIn(time.Minute)) {
+		t.Errorf("got %q, want the end of the clients' grace period", got)
+	}
+}

@@ -124,6 +124,10 @@ func (t Plane) explainRejectedOperator() string {
 	if t.hasMemoryMember() {
 		return problem + "in-memory members cannot restart, so restore the Secret of the previous CA"
 	}
+	if _, left := t.newCAs(); left > 0 && slices.ContainsFunc(t.Members, func(m Member) bool { return m.SecretLost }) {
+		return problem + fmt.Sprintf("clients have until %s to trust the new CA. Then members get new certificates, and are restarted "+
+			"one at a time", t.formatTimeIn(left))
+	}
 	return problem + "they are restarted one at a time"
 }
 
