@@ -59,11 +59,11 @@ var noPruneAnnotations = map[string]string{
 	"helm.sh/resource-policy":            "keep",
 }
 
-// PreventPruning sets noPruneAnnotations on a PVC or a CA. Values that others have set stay.
-func PreventPruning(pvc metav1.Object) {
+// PreventPruning sets noPruneAnnotations on an object that outlives its cluster. Values that others have set stay.
+func PreventPruning(o metav1.Object) {
 	annotations := maps.Clone(noPruneAnnotations)
-	maps.Copy(annotations, pvc.GetAnnotations())
-	pvc.SetAnnotations(annotations)
+	maps.Copy(annotations, o.GetAnnotations())
+	o.SetAnnotations(annotations)
 }
 
 // ExcludeFromBackups hides an object that contains its cluster's address or backup prefix from Velero. Velero restores ConfigMaps and Pods

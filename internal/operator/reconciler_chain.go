@@ -37,7 +37,8 @@ func (o *Operator) newChain(c controllerSpec) (ch chain) {
 	// Skip the clusters of other shards, and put the fencing token into the context.
 	if owner := o.deps.process.Shard; owner != nil && !c.isGlobal() {
 		guard := shard.NewGuard(owner, c.kind, r)
-		guard.AdmitsMissing = c.name == "certificate" // it tells the Secrets that name such a cluster
+		// One tells the Secrets that name a missing cluster, and the other deletes the NetworkPolicies of a deleted one.
+		guard.AdmitsMissing = c.name == "certificate" || c.name == "network"
 		ch.sources = append(ch.sources, guard.SetQueue)
 		r = guard
 	}

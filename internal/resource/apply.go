@@ -64,6 +64,8 @@ func ApplyDesired(desired, actual Object) Object {
 		to.Data = maps.Clone(desired.(*corev1.ConfigMap).Data)
 	case *networkingv1.NetworkPolicy:
 		desired.(*networkingv1.NetworkPolicy).Spec.DeepCopyInto(&to.Spec)
+		// A stored policy may belong to its cluster.
+		to.OwnerReferences = slices.DeleteFunc(to.OwnerReferences, func(o metav1.OwnerReference) bool { return o.Kind == "EtcdCluster" })
 	case *policyv1.PodDisruptionBudget:
 		from := desired.(*policyv1.PodDisruptionBudget).DeepCopy()
 		from.Spec.DeepCopyInto(&to.Spec)

@@ -69,6 +69,21 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 	return []*networkingv1.NetworkPolicy{m.NetworkPolicy, h.NetworkPolicy, a.NetworkPolicy}
 }
 
+// IsPolicyName reports whether the operator gives this name to a NetworkPolicy of a cluster.
+func IsPolicyName(cluster, name string) bool {
+	suffix, ok := strings.CutPrefix(name, cluster+"-")
+	return ok && slices.Contains([]string{identity.DefaultPolicySuffix, "members", "helpers", "snapshots"}, suffix)
+}
+
+// PolicyForPrevious returns a copy of a deleted cluster's policy that applies only to the Pods of that cluster, and has its UID in the name.
+func PolicyForPrevious(p *networkingv1.NetworkPolicy) *networkingv1.NetworkPolicy {
+	uid := p.Labels[v1alpha2.LabelClusterUID]
+	kept := &networkingv1.NetworkPolicy{Namespace: p.Namespace, Name: p.Name + "-" + uid, Labels: p.Labels, Spec: *p.Spec.DeepCopy()}
+	kept.Spec.PodSelector.MatchLabels = labels.Merge(kept.Spec.PodSelector.MatchLabels, labels.Set{v1alpha2.LabelClusterUID: uid})
+	identity.PreventPruning(kept)
+	return kept
+}
+
 // allShards selects the Pods of all shards, because the cluster may move to one that cannot update the policies. This does not replace
 // operator: Pods from the Deployment of version 0.5 may lack the shards' label.
 func allShards(operator v1alpha2.NetworkPeer) v1alpha2.NetworkPeer {
@@ -89,11 +104,11 @@ func IsolatesMembers(p *networkingv1.NetworkPolicy, c *v1alpha2.EtcdCluster, pod
 // policyBuilder adds rules to a policy. It adds none for an empty list of peers, which Kubernetes would read as "everybody".
 type policyBuilder struct{ *networkingv1.NetworkPolicy }
 
-// newPolicy returns a policy that allows only DNS.
+// newPolicy returns a policy that allows only DNS. It has no owner, because it has to stay until the last Pod of a deleted cluster has stopped.
 func newPolicy(c *v1alpha2.EtcdCluster, suffix string, pods map[string]string) policyBuilder {
 	meta := identity.ObjectMeta(c.Namespace, c.Name+"-"+suffix, identity.Labels(c.Name, c.UID, identity.ComponentCluster),
 		c.Spec.AdditionalMetadata)
-	meta.OwnerReferences = identity.ClusterOwner(c)
+	identity.PreventPruning(&meta)
 	dns := slices.Concat(policyPorts(corev1.ProtocolUDP, dnsPorts), tcpPorts(dnsPorts...))
 	return policyBuilder{&networkingv1.NetworkPolicy{ObjectMeta: meta, Spec: networkingv1.NetworkPolicySpec{
 		PodSelector: metav1.LabelSelector{MatchLabels: pods},

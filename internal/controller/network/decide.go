@@ -19,7 +19,7 @@ type state struct {
 	cluster    *v1alpha2.EtcdCluster
 	members    []v1alpha2.EtcdMember
 	pods       []corev1.Pod                 // the member Pods
-	have       []networkingv1.NetworkPolicy // all policies in the namespace
+	have       []networkingv1.NetworkPolicy // all policies in the namespace, except the copies for deleted clusters
 	operator   v1alpha2.NetworkPeer
 	allowsSpec bool // the administrator allows spec.networkPolicy
 }
@@ -41,12 +41,16 @@ func stall(reason, format string, args ...any) decision {
 
 // isOurs reports whether the operator may change p. Unless the administrator allows spec.networkPolicy, that is only the default policy.
 func (s *state) isOurs(p *networkingv1.NetworkPolicy) bool {
-	isOwned := identity.ControlledBy(p, s.cluster.UID) || identity.IsPreviousOrphan(p, s.cluster.Name, s.cluster.UID)
-	return isOwned && (s.allowsSpec || s.isDefault(p))
+	isOwned := s.isOfThisCluster(p) || identity.IsPreviousOrphan(p, s.cluster.Name, s.cluster.UID)
+	return isOwned && resource.IsPolicyName(s.cluster.Name, p.Name) && (s.allowsSpec || s.isDefault(p))
+}
+
+func (s *state) isOfThisCluster(p *networkingv1.NetworkPolicy) bool {
+	return clusterUIDOf(p) == s.cluster.UID || identity.ControlledBy(p, s.cluster.UID)
 }
 
 func (s *state) decide() decision {
-	if p := s.ownDefault(); p != nil && identity.ControlledBy(p, s.cluster.UID) && !s.cluster.Status.DefaultNetworkPolicy {
+	if p := s.ownDefault(); p != nil && s.isOfThisCluster(p) && !s.cluster.Status.DefaultNetworkPolicy {
 		return decision{recordsDefault: true}
 	}
 	if s.cluster.Spec.NetworkPolicy == nil {

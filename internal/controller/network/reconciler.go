@@ -3,12 +3,16 @@ package network
 import (
 	"context"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -32,6 +36,9 @@ type Reconciler struct {
 	Operator *v1alpha2.NetworkPeer
 	// AllowSpec is true if the administrator allows spec.networkPolicy. The default policy does not need that.
 	AllowSpec bool
+
+	// withPolicies has the names of the clusters, also of deleted ones, whose label was seen on a policy.
+	withPolicies sync.Map
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
@@ -44,21 +51,36 @@ type Reconciler struct {
 
 // Reconcile takes one step, or publishes the condition. For a cluster without policies, it makes no API request.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	_, mayHavePolicies := r.withPolicies.Load(req.NamespacedName)
 	var c *v1alpha2.EtcdCluster
 	for _, from := range []client.Reader{r.Client, r.APIReader} { // the cache tells whether a live read is needed
 		c = &v1alpha2.EtcdCluster{}
-		if err := from.Get(ctx, req.NamespacedName, c); err != nil {
-			return reconcile.Result{}, client.IgnoreNotFound(err)
+		if err := from.Get(ctx, req.NamespacedName, c); apierrors.IsNotFound(err) {
+			c = nil
+		} else if err != nil {
+			return reconcile.Result{}, err
 		}
-		if !needsReconcile(c) {
+		if !mayHavePolicies && !needsReconcile(c) {
 			return reconcile.Result{}, nil
 		}
 	}
-	d, err := r.readAndDecide(ctx, c)
+	policies, err := r.listPolicies(ctx, req.NamespacedName)
+	var current types.UID
+	if c != nil {
+		current = c.UID
+	}
+	var left []previous
+	if err == nil {
+		left, err = r.readPrevious(ctx, req.Name, current, policies)
+	}
+	d := decidePrevious(left, c, r.AllowSpec)
+	if err == nil && !d.writes() && needsReconcile(c) {
+		d, err = r.readAndDecide(ctx, c, policies)
+	}
 	if err == nil && d.writes() {
 		err = r.write(ctx, c, d)
 	}
-	if kube.IsBlocked(err) {
+	if kube.IsBlocked(err) && needsReconcile(c) {
 		d = stall(v1alpha2.ReasonPolicyRefused, "%.1000s", err.Error())
 		err = nil
 	}
@@ -68,11 +90,36 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if d.writes() {
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
-	return r.publish(ctx, c, d.Condition)
+	var result reconcile.Result
+	if needsReconcile(c) {
+		result, err = r.publish(ctx, c, d.Condition)
+	}
+	if err == nil && slices.ContainsFunc(left, func(p previous) bool { return p.inUse }) {
+		result.RequeueAfter = previousDelay
+	}
+	return result, err
+}
+
+// listPolicies returns the policies of a cluster's namespace, and remembers whether one has the cluster's label.
+func (r *Reconciler) listPolicies(ctx context.Context, cluster types.NamespacedName) ([]networkingv1.NetworkPolicy, error) {
+	if r.Operator == nil {
+		return nil, nil
+	}
+	r.withPolicies.Delete(cluster) // before the request, so that a later event is not forgotten
+	var policies networkingv1.NetworkPolicyList
+	err := r.APIReader.List(ctx, &policies, client.InNamespace(cluster.Namespace))
+	hasLabel := func(p networkingv1.NetworkPolicy) bool { return p.Labels[v1alpha2.LabelCluster] == cluster.Name }
+	if err != nil || slices.ContainsFunc(policies.Items, hasLabel) {
+		r.withPolicies.Store(cluster, true)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list NetworkPolicies: %w", err)
+	}
+	return policies.Items, nil
 }
 
 func needsReconcile(c *v1alpha2.EtcdCluster) bool {
-	return c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || intent.NeedsIsolation(c) || isRecorded(c))
+	return c != nil && c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || intent.NeedsIsolation(c) || isRecorded(c))
 }
 
 // isRecorded reports whether policies may exist. The condition is set before the first is created, and removed after the last is deleted.
@@ -80,7 +127,7 @@ func isRecorded(c *v1alpha2.EtcdCluster) bool {
 	return meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady) != nil
 }
 
-func (r *Reconciler) readAndDecide(ctx context.Context, c *v1alpha2.EtcdCluster) (decision, error) {
+func (r *Reconciler) readAndDecide(ctx context.Context, c *v1alpha2.EtcdCluster, all []networkingv1.NetworkPolicy) (decision, error) {
 	switch {
 	case r.Operator == nil && c.Spec.NetworkPolicy != nil:
 		return stall(v1alpha2.ReasonPoliciesNotAllowed, notAllowedMessage), nil
@@ -93,10 +140,6 @@ func (r *Reconciler) readAndDecide(ctx context.Context, c *v1alpha2.EtcdCluster)
 	case !isRecorded(c):
 		return decision{Condition: progress.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
 	}
-	var policies networkingv1.NetworkPolicyList
-	if err := r.APIReader.List(ctx, &policies, client.InNamespace(c.Namespace)); err != nil {
-		return decision{}, fmt.Errorf("list NetworkPolicies: %w", err)
-	}
 	var pods corev1.PodList
 	var members v1alpha2.EtcdMemberList
 	for _, list := range []client.ObjectList{&pods, &members} {
@@ -104,7 +147,8 @@ func (r *Reconciler) readAndDecide(ctx context.Context, c *v1alpha2.EtcdCluster)
 			return decision{}, fmt.Errorf("list the members and their Pods: %w", err)
 		}
 	}
-	s := state{cluster: c, members: members.Items, pods: pods.Items, have: policies.Items, operator: *r.Operator, allowsSpec: r.AllowSpec}
+	s := state{cluster: c, members: members.Items, pods: pods.Items, operator: *r.Operator, allowsSpec: r.AllowSpec}
+	s.have = slices.DeleteFunc(slices.Clone(all), func(p networkingv1.NetworkPolicy) bool { return isCopy(&p) })
 	d := s.decide()
 	if d.writes() && intent.IsDisabled(c) {
 		d = stall(v1alpha2.ReasonPoliciesPending,

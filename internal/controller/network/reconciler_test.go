@@ -136,7 +136,7 @@ func TestPolicyFromABackupIsAdoptedAndCorrected(t *testing.T) {
 	old.Labels = map[string]string{v1alpha2.LabelCluster: "db", v1alpha2.LabelClusterUID: "earlier"}
 	w := newWorld(t, old)
 	w.expect(v1alpha2.ReasonPoliciesCurrent, allPolicies)
-	if p := w.membersPolicy(); len(p.Spec.Ingress) == 0 || !metav1.IsControlledBy(p, w.cluster()) {
+	if p := w.membersPolicy(); len(p.Spec.Ingress) == 0 || clusterUIDOf(p) != w.cluster().UID {
 		t.Errorf("got %+v", p)
 	}
 }

@@ -28,6 +28,7 @@ func (r *Reconciler) Builder(mgr ctrl.Manager, policies cache.Informer) *ctrl.Bu
 // clustersBeside returns the cluster of a policy, or for a foreign policy, all clusters in its namespace that it may affect.
 func (r *Reconciler) clustersBeside(ctx context.Context, policy client.Object) (requests []reconcile.Request) {
 	if owned := watch.ByCluster(ctx, policy); owned != nil {
+		r.withPolicies.Store(owned[0].NamespacedName, true)
 		return owned
 	}
 	var clusters v1alpha2.EtcdClusterList
