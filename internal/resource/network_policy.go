@@ -25,8 +25,9 @@ import (
 var dnsPorts = []int32{53, 5353}
 
 // NetworkPolicies returns three policies: for members, for recovery and startup check Pods, and for snapshot Pods. Each allows all traffic
-// that its own Pods need, so they can be applied in any order. The result is nil without spec.networkPolicy.
-func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*networkingv1.NetworkPolicy {
+// that its own Pods need, so they can be applied in any order. The result is nil without spec.networkPolicy. previous has the UIDs of
+// deleted clusters with the same name. Policies add up, so their members are left out: they may need no credentials.
+func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer, previous ...string) []*networkingv1.NetworkPolicy {
 	spec := c.Spec.NetworkPolicy
 	if spec == nil {
 		return nil
@@ -44,6 +45,10 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 	m := newPolicy(c, "members", labels.Merge(members.PodLabels, labels.Set{identity.LabelName: "etcd"}))
 	m.Spec.PodSelector.MatchExpressions = []metav1.LabelSelectorRequirement{ // snapshots of version 0.5 have the cluster's label, too
 		{Key: batchv1.JobNameLabel, Operator: metav1.LabelSelectorOpDoesNotExist},
+	}
+	if len(previous) > 0 {
+		m.Spec.PodSelector.MatchExpressions = append(m.Spec.PodSelector.MatchExpressions,
+			metav1.LabelSelectorRequirement{Key: v1alpha2.LabelClusterUID, Operator: metav1.LabelSelectorOpNotIn, Values: previous})
 	}
 	m.allowFrom(tcpPorts(identity.ClientPort, identity.PeerPort), members)
 	m.allowFrom(tcpPorts(identity.ClientPort, identity.PeerPort, identity.MetricsPort, task.ProgressPort), operator, shards)
@@ -75,7 +80,7 @@ func IsPolicyName(cluster, name string) bool {
 	return ok && slices.Contains([]string{identity.DefaultPolicySuffix, "members", "helpers", "snapshots"}, suffix)
 }
 
-// PolicyForPrevious returns a copy of a deleted cluster's policy that applies only to the Pods of that cluster, and has its UID in the name.
+// PolicyForPrevious returns a copy of a deleted cluster's policy that applies only to that cluster's Pods, and has its UID in the name.
 func PolicyForPrevious(p *networkingv1.NetworkPolicy) *networkingv1.NetworkPolicy {
 	uid := p.Labels[v1alpha2.LabelClusterUID]
 	kept := &networkingv1.NetworkPolicy{Namespace: p.Namespace, Name: p.Name + "-" + uid, Labels: p.Labels, Spec: *p.Spec.DeepCopy()}
@@ -104,7 +109,7 @@ func IsolatesMembers(p *networkingv1.NetworkPolicy, c *v1alpha2.EtcdCluster, pod
 // policyBuilder adds rules to a policy. It adds none for an empty list of peers, which Kubernetes would read as "everybody".
 type policyBuilder struct{ *networkingv1.NetworkPolicy }
 
-// newPolicy returns a policy that allows only DNS. It has no owner, because it has to stay until the last Pod of a deleted cluster has stopped.
+// newPolicy returns a policy that allows only DNS. It has no owner, because it stays until the last Pod of a deleted cluster has stopped.
 func newPolicy(c *v1alpha2.EtcdCluster, suffix string, pods map[string]string) policyBuilder {
 	meta := identity.ObjectMeta(c.Namespace, c.Name+"-"+suffix, identity.Labels(c.Name, c.UID, identity.ComponentCluster),
 		c.Spec.AdditionalMetadata)

@@ -20,6 +20,7 @@ type state struct {
 	members    []v1alpha2.EtcdMember
 	pods       []corev1.Pod                 // the member Pods
 	have       []networkingv1.NetworkPolicy // all policies in the namespace, except the copies for deleted clusters
+	previous   []string                     // the UIDs of deleted clusters with this name that still have Pods
 	operator   v1alpha2.NetworkPeer
 	allowsSpec bool // the administrator allows spec.networkPolicy
 }
@@ -59,7 +60,7 @@ func (s *state) decide() decision {
 	if !s.allowsSpec {
 		return s.refuseSpec()
 	}
-	if d, differs := s.apply(resource.NetworkPolicies(s.cluster, s.operator)...); differs {
+	if d, differs := s.apply(resource.NetworkPolicies(s.cluster, s.operator, s.previous...)...); differs {
 		return d
 	}
 	if p := s.ownDefault(); p != nil {

@@ -63,23 +63,36 @@ func (r *Reconciler) readPrevious(
 	return all, nil
 }
 
-// decidePrevious returns the next write for the policies of deleted clusters. c is the cluster that has their name now, or nil. If c has
-// policies, its own decision replaces the originals, without a moment in which neither exists.
+// decidePrevious returns the next write for the policies of deleted clusters. c is the cluster that has their name now, or nil. It inherits
+// only the policies that its spec.networkPolicy asks for: its own decision replaces those, without a moment in which neither exists.
 func decidePrevious(all []previous, c *v1alpha2.EtcdCluster, allowsSpec bool) decision {
 	for _, p := range all {
 		kept := resource.PolicyForPrevious(p.NetworkPolicy)
 		isKept := slices.ContainsFunc(all, func(other previous) bool { return other.Name == kept.Name })
+		isWanted := c != nil && c.DeletionTimestamp == nil && c.Spec.NetworkPolicy != nil && p.Name != identity.DefaultPolicyName(c.Name)
 		switch {
 		case c == nil || isCopy(p.NetworkPolicy):
 			if !p.inUse {
 				return decision{remove: p.NetworkPolicy}
 			}
-		case intent.IsDisabled(c), !allowsSpec && p.Name != identity.DefaultPolicyName(c.Name):
+		case intent.IsDisabled(c):
+		case isWanted && !allowsSpec && identity.IsCopiedCluster(c): // restored with c, and the operator may not replace it
 		case p.inUse && !isKept:
 			return decision{create: kept}
-		case !needsReconcile(c):
+		case !isWanted || !allowsSpec:
 			return decision{remove: p.NetworkPolicy}
 		}
 	}
 	return decision{}
+}
+
+// clustersInUse returns the UIDs of the deleted clusters whose Pods still need their policies.
+func clustersInUse(all []previous) (uids []string) {
+	for _, p := range all {
+		if p.inUse {
+			uids = append(uids, string(clusterUIDOf(p.NetworkPolicy)))
+		}
+	}
+	slices.Sort(uids)
+	return slices.Compact(uids)
 }

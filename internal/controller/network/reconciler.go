@@ -75,7 +75,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	d := decidePrevious(left, c, r.AllowSpec)
 	if err == nil && !d.writes() && needsReconcile(c) {
-		d, err = r.readAndDecide(ctx, c, policies)
+		d, err = r.readAndDecide(ctx, c, policies, left)
 	}
 	if err == nil && d.writes() {
 		err = r.write(ctx, c, d)
@@ -127,7 +127,9 @@ func isRecorded(c *v1alpha2.EtcdCluster) bool {
 	return meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady) != nil
 }
 
-func (r *Reconciler) readAndDecide(ctx context.Context, c *v1alpha2.EtcdCluster, all []networkingv1.NetworkPolicy) (decision, error) {
+func (r *Reconciler) readAndDecide(
+	ctx context.Context, c *v1alpha2.EtcdCluster, all []networkingv1.NetworkPolicy, left []previous,
+) (decision, error) {
 	switch {
 	case r.Operator == nil && c.Spec.NetworkPolicy != nil:
 		return stall(v1alpha2.ReasonPoliciesNotAllowed, notAllowedMessage), nil
@@ -148,6 +150,7 @@ func (r *Reconciler) readAndDecide(ctx context.Context, c *v1alpha2.EtcdCluster,
 		}
 	}
 	s := state{cluster: c, members: members.Items, pods: pods.Items, operator: *r.Operator, allowsSpec: r.AllowSpec}
+	s.previous = clustersInUse(left)
 	s.have = slices.DeleteFunc(slices.Clone(all), func(p networkingv1.NetworkPolicy) bool { return isCopy(&p) })
 	d := s.decide()
 	if d.writes() && intent.IsDisabled(c) {
@@ -176,7 +179,7 @@ func (r *Reconciler) write(ctx context.Context, c *v1alpha2.EtcdCluster, d decis
 	default:
 		verb = "delete"
 		name = d.remove.Name
-		err = r.Client.Delete(ctx, d.remove, client.Preconditions{UID: &d.remove.UID})
+		err = r.Client.Delete(ctx, d.remove, client.Preconditions{UID: &d.remove.UID, ResourceVersion: &d.remove.ResourceVersion})
 	}
 	if err != nil {
 		return fmt.Errorf("%s NetworkPolicy %s: %w", verb, name, err)
