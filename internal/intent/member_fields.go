@@ -137,7 +137,11 @@ func ApplyFields(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, selected field
 		case "storage.size":
 			applySize(m, c)
 		case "tls":
+			isClosed := m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS && !m.Spec.TLS.ClientPlaintext
 			m.Spec.TLS = memberTLS(c, m.Name)
+			if isClosed && m.Spec.TLS != nil && AwaitsIsolation(c) {
+				m.Spec.TLS.ClientPlaintext = false
+			}
 		case "auth.signedTokens":
 			m.Spec.SignedTokens = MemberTokens(c, identity.ClusterTokenOf(c))
 		case "resources":

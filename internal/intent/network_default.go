@@ -34,6 +34,13 @@ func AwaitedPolicy(c *v1alpha2.EtcdCluster) *metav1.Condition {
 	return ready
 }
 
+// AwaitsIsolation reports whether members that require credentials have to keep doing so, because the NetworkPolicy that replaces them
+// may not exist yet. It is also true for a moment after every change of the spec, so it must never close what is open already.
+func AwaitsIsolation(c *v1alpha2.EtcdCluster) bool {
+	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady)
+	return NeedsIsolation(c) && (ready == nil || ready.ObservedGeneration != c.Generation || AwaitedPolicy(c) != nil)
+}
+
 // StartsIsolated reports whether a cluster that has not bootstrapped yet will get the default policy.
 func StartsIsolated(c *v1alpha2.EtcdCluster) bool {
 	isNew := !HasBootstrapStarted(c) && c.Spec.Join == nil

@@ -2,9 +2,11 @@ package simulation
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -122,4 +124,51 @@ func TestTheDefaultPolicyOutlivesTheStatus(t *testing.T) {
 	}
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.ExposeWithoutAuthentication = true })
 	w.waitFor("the policy is deleted", func() bool { return w.countPolicies() == 0 })
+}
+
+func TestARunningClusterAdmitsAnonymousClientsOnlyAfterItsNetworkPolicyExists(t *testing.T) {
+	t.Parallel()
+	withoutCertificates := func(s *clusterSpec) { s.TLS.Client.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone }
+	withPassword := func(s *clusterSpec) {
+		withoutCertificates(s)
+		s.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: "root"}}
+	}
+	for name, tc := range map[string]struct{ before, open func(*clusterSpec) }{
+		"no TLS":           {open: func(s *clusterSpec) { s.TLS = nil }},
+		"and more members": {open: func(s *clusterSpec) { s.TLS, s.Replicas = nil, new(int32(5)) }},
+		"no certificates":  {open: withoutCertificates},
+		"accept plaintext": {open: func(s *clusterSpec) { s.TLS.Client.AcceptPlaintext = true }},
+		"no passwords":     {before: withPassword, open: func(s *clusterSpec) { s.Auth.Enabled = false }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorldWithPolicies(t, 1)
+			w.createWithTLS(&v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}})
+			if tc.before != nil {
+				w.must(w.store.Create(t.Context(), &corev1.Secret{
+					Namespace: namespace, Name: "root", Data: map[string][]byte{"password": []byte("a long password")},
+				}))
+				w.change(tc.before)
+				w.runFor(2 * progress.IdleDelay)
+			}
+			isOpen := func() bool {
+				return !w.cluster().Status.AuthEnabled && slices.ContainsFunc(stored[*v1alpha2.EtcdMember](w), func(m *v1alpha2.EtcdMember) bool {
+					return m.Spec.TLS == nil || !m.Spec.TLS.ClientMTLS || m.Spec.TLS.ClientPlaintext
+				})
+			}
+			w.waitFor("the policy is deleted", func() bool { return w.countPolicies() == 0 && w.readyWithTLS() && !isOpen() })
+
+			w.refusePolicies()
+			w.change(tc.open)
+			w.runFor(2 * progress.IdleDelay)
+			if isOpen() {
+				t.Fatal("a member admits anonymous clients without a NetworkPolicy")
+			}
+			if got := w.cluster(); got.Status.ReadyMembers != *got.Spec.Replicas {
+				t.Errorf("%d members are ready while the policy is refused", got.Status.ReadyMembers)
+			}
+			w.validate = nil
+			w.waitFor("the members follow the spec", func() bool { return isOpen() && w.ready() && w.countPolicies() == 1 })
+		})
+	}
 }

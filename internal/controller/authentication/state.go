@@ -38,7 +38,7 @@ type authState struct {
 func (r *Reconciler) readState(ctx context.Context, observed *observe.State, allHealthy bool) (*authState, error) {
 	c := observed.Cluster
 	s := &authState{cluster: c, passwords: etcdauth.Passwords{}, auth: auth.State{
-		Name: c.Name, Namespace: c.Namespace, UID: string(c.UID),
+		Name: c.Name, Namespace: c.Namespace, UID: string(c.UID), LacksPolicy: intent.AwaitsIsolation(c),
 		AllHealthy: allHealthy, PlainClients: observed.HasPlainClients(), Forming: c.Status.ClusterID == "",
 		Restored: intent.IsRestored(c) || hasRestoredMember(observed) || intent.HasJoined(c), WasOn: c.Status.AuthEnabled,
 	}}

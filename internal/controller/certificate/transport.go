@@ -23,7 +23,7 @@ func (p *plane) transportState() trust.Transport {
 	t := trust.Transport{
 		Peers: p.kind == identity.PeerPlane, Wanted: p.enabled, Mutual: p.mutual, UsesPasswords: usesPasswords(p.cluster),
 		TrustPublished: p.decided && p.isBundlePublished(), OperatorAccepted: p.isOperatorAccepted(),
-		Now: trust.Stage(intent.StageOf(p.cluster, p.kind)), LacksPassword: p.lacksPassword(),
+		Now: trust.Stage(intent.StageOf(p.cluster, p.kind)), LacksPassword: p.lacksPassword(), LacksPolicy: intent.AwaitsIsolation(p.cluster),
 		Restoring: intent.IsFirstBootstrap(p.cluster) && intent.IsRestored(p.cluster),
 	}
 	if p.isPreparingAdoption() && t.Now != trust.StageSelfSigned {
@@ -170,6 +170,8 @@ func (p *plane) remainingStages(stage, final v1alpha2.TLSStage) string {
 		return "; TLS is not turned off while authentication is on"
 	case stage == v1alpha2.TLSMutual && p.lacksPassword():
 		return "; client certificates stay required until the operator has a root password: set spec.auth.rootCredentialsSecretRef"
+	case stage == v1alpha2.TLSMutual && intent.AwaitsIsolation(p.cluster):
+		return "; client certificates stay required until the NetworkPolicy exists: see the condition NetworkPolicyReady"
 	}
 	return fmt.Sprintf("; the final stage is %s", final)
 }

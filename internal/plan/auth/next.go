@@ -20,6 +20,7 @@ type State struct {
 
 	AllHealthy       bool   // every member exists and is healthy
 	PlainClients     bool   // at least one member serves clients without TLS: no password is sent until that changes
+	LacksPolicy      bool   // without authentication, only a NetworkPolicy would protect the data, and it does not exist yet
 	Forming          bool   // the cluster has not formed yet
 	Restored         bool   // the cluster was created from a snapshot
 	WasOn            bool   // authentication was on when etcd was last observed
@@ -241,6 +242,9 @@ func disableAuth(a State) (Decision, bool) {
 	switch {
 	case a.Want.Enabled || !a.Record.Enabled:
 		return Decision{}, false
+	case a.Observed.Enabled && a.LacksPolicy:
+		return waitFor(progress.Waiting, reasons.DisablingAuth,
+			"authentication stays on until the NetworkPolicy exists: see the condition NetworkPolicyReady")
 	case a.Observed.Enabled:
 		return takeStep(DisableAuth{}, reasons.DisablingAuth, "disabling authentication; declared users and roles stay")
 	default:
