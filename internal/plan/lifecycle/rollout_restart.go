@@ -89,11 +89,12 @@ func reconnectLearner(c model.Cluster) (model.Decision, bool) {
 }
 
 // mightStillStart reports whether m is restarting, or has been running for too short a time to say that it cannot serve. A known failure is
-// not waited for.
+// not waited for. Nor is a member that has yet to join: it may need the restarts for that.
 func mightStillStart(m model.Member) bool {
+	hasJoined := model.IsVoter(m) || m.Recorded
 	isInRestart := m.Stopping() || m.Down || model.IsRestartImminent(m)
 	hasJustStarted := !model.IsResponding(m) && m.UpFor < model.LastingFailureTimeout
-	return model.IsStaying(m) && m.LossReason == "" && (isInRestart || hasJustStarted)
+	return hasJoined && model.IsStaying(m) && m.LossReason == "" && (isInRestart || hasJustStarted)
 }
 
 // mightRecover reports whether the unhealthy member m may still recover with its current settings, which have worked before. If so, m does
