@@ -109,7 +109,7 @@ func (s Schedule) damageCondition() (progress.Condition, bool) {
 		}
 	}
 	return progress.Waiting.Because(reasons.VerificationFailed, "the verification of "+latest.Name+
-		" found that its data is wrong: see its condition Verified"), latest.Finding == VerificationFailed
+		" has failed: see its condition Verified"), latest.Finding == VerificationFailed
 }
 
 // refusalCondition reports that Kubernetes rejects the step that is due, for example because a policy denies deletions.
