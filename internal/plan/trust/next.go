@@ -330,7 +330,8 @@ func (t Plane) isUrgent(l Leaf) bool {
 	return !t.Now.Before(l.Renew.Add(l.Expires.Sub(l.Renew) / 2))
 }
 
-// leavesToGive returns the certificates to give out now. Members and clients without a valid one get theirs at once. Of the other
+// leavesToGive returns the certificates to give out now. Members and clients without a valid one get theirs at once. So does a member
+// whose server certificate was deleted: it cannot restart without one, and another member may wait for that restart. Of the other
 // members, one gets a certificate when all others present theirs, so that a bad certificate harms only one member. Members that
 // do not respond come last.
 func (t Plane) leavesToGive() (give []GivenLeaf) {
@@ -338,7 +339,7 @@ func (t Plane) leavesToGive() (give []GivenLeaf) {
 	for _, m := range t.Members {
 		switch i := t.chooseOffer(m); {
 		case i < 0 || !t.isOfferDue(m.Given.Leaf, m.Offers, i):
-		case !t.isValid(m.Given.Leaf):
+		case !t.isValid(m.Given.Leaf), m.SecretLost && !t.Peers:
 			give = append(give, GivenLeaf{m.Name, i})
 		default:
 			next = append(next, m)
