@@ -45,7 +45,7 @@ func TestAdvisedPauseRegainsAccessAfterTheClientCAAndAVoterAreLost(t *testing.T)
 	d.loseSecrets(identity.CASecretName(d.name, identity.ClientPlane), identity.OperatorClientName(d.name))
 	d.scaleOperator(2)
 
-	d.awaitNotReady("CertificateRefused", "delete Pod "+victim+", set replicas to 0")
+	d.awaitNotReady("CertificateRefused", "delete pod "+victim+" && kubectl -n "+d.namespace+" scale etcdcluster/main --replicas=0")
 	d.deletePod(victim, false)
 	d.scale(0)
 	d.awaitCondition(v1alpha2.ConditionReady, "True Paused")

@@ -20,7 +20,10 @@ func ReportAccessDenied(c model.Cluster) (model.Decision, bool) {
 		return model.NoDecision()
 	}
 	reason, message := c.AccessProblem()
-	return model.WaitFor(reason, message+adviseOutage(c), progress.RetryDelay)
+	if advice := adviseOutage(c); advice != "" {
+		return model.Stall(reason, message+advice)
+	}
+	return model.WaitFor(reason, message, progress.RetryDelay)
 }
 
 // adviseOutage explains how to break a deadlock: the operator needs a restart to get access, but a lost voter blocks the restart, and
@@ -45,11 +48,12 @@ func advisePause(c model.Cluster) string {
 	if len(holders) > 0 && others < quorum.Size(c.Voters()) {
 		return "do not delete Pod " + model.MemberNames(holders) + ": its PVC is terminating, and the quorum may need its data"
 	}
-	steps := []string{"to accept a short outage"}
+	var commands []string
 	for _, m := range holders {
-		steps = append(steps, "delete Pod "+m.Name)
+		commands = append(commands, "kubectl -n "+c.Origin.Namespace+" delete pod "+m.Name)
 	}
-	return strings.Join(steps, ", ") + ", set replicas to 0, and scale back up once the cluster is paused"
+	commands = append(commands, c.ScaleCommand(0))
+	return "to accept a short outage, run: " + strings.Join(commands, " && ") + "; resume the cluster once it is paused"
 }
 
 // RestartDeniedMembers restarts members that reject the operator's credentials, if new certificates or TLS would change that. The operator

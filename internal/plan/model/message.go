@@ -36,10 +36,14 @@ func (c Cluster) Command(name string, flags ...string) string {
 	return strings.Join(append([]string{"kubectl etcd -n", c.Origin.Namespace, name, c.Origin.Name}, flags...), " ")
 }
 
+// ScaleCommand returns the command that sets spec.replicas.
+func (c Cluster) ScaleCommand(replicas int) string {
+	return fmt.Sprintf("kubectl -n %s scale etcdcluster/%s --replicas=%d", c.Origin.Namespace, c.Origin.Name, replicas)
+}
+
 // ResumeCommand returns the command that gives a paused cluster its previous size.
 func (c Cluster) ResumeCommand() string {
-	return fmt.Sprintf("kubectl -n %s scale etcdcluster/%s --replicas=%d", c.Origin.Namespace, c.Origin.Name,
-		cmp.Or(c.SizeBeforePause, c.Voters(), 1))
+	return c.ScaleCommand(cmp.Or(c.SizeBeforePause, c.Voters(), 1))
 }
 
 // DescribeFirst returns "NAME does" for the first member that matches, as in "b is being evicted". It returns "" if none does.
