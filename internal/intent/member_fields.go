@@ -137,11 +137,7 @@ func ApplyFields(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, selected field
 		case "storage.size":
 			applySize(m, c)
 		case "tls":
-			isClosed := m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS && !m.Spec.TLS.ClientPlaintext
-			m.Spec.TLS = memberTLS(c, m.Name)
-			if isClosed && m.Spec.TLS != nil && AwaitsIsolation(c) {
-				m.Spec.TLS.ClientPlaintext = false
-			}
+			applyTLS(m, c)
 		case "auth.signedTokens":
 			m.Spec.SignedTokens = MemberTokens(c, identity.ClusterTokenOf(c))
 		case "resources":
@@ -228,4 +224,13 @@ func indexFields(t reflect.Type) map[string][]int {
 		}
 	}
 	return indexes
+}
+
+// applyTLS does not open a member to plaintext clients before the NetworkPolicy exists.
+func applyTLS(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
+	isClosed := m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS && !m.Spec.TLS.ClientPlaintext
+	m.Spec.TLS = memberTLS(c, m.Name)
+	if isClosed && m.Spec.TLS != nil && AwaitsIsolation(c) {
+		m.Spec.TLS.ClientPlaintext = false
+	}
 }

@@ -69,7 +69,7 @@ func decidePrevious(all []previous, c *v1alpha2.EtcdCluster, allowsSpec bool) de
 	for _, p := range all {
 		kept := resource.PolicyForPrevious(p.NetworkPolicy)
 		isKept := slices.ContainsFunc(all, func(other previous) bool { return other.Name == kept.Name })
-		isWanted := c != nil && c.DeletionTimestamp == nil && c.Spec.NetworkPolicy != nil && p.Name != identity.DefaultPolicyName(c.Name)
+		isWanted := asksFor(c, p.Name)
 		switch {
 		case c == nil || isCopy(p.NetworkPolicy):
 			if !p.inUse {
@@ -84,6 +84,11 @@ func decidePrevious(all []previous, c *v1alpha2.EtcdCluster, allowsSpec bool) de
 		}
 	}
 	return decision{}
+}
+
+// asksFor reports whether spec.networkPolicy of c needs a policy with this name.
+func asksFor(c *v1alpha2.EtcdCluster, policy string) bool {
+	return needsReconcile(c) && c.Spec.NetworkPolicy != nil && policy != identity.DefaultPolicyName(c.Name)
 }
 
 // clustersInUse returns the UIDs of the deleted clusters whose Pods still need their policies.

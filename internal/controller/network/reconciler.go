@@ -52,7 +52,7 @@ type Reconciler struct {
 // Reconcile takes one step, or publishes the condition. For a cluster without policies, it makes no API request.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	_, mayHavePolicies := r.withPolicies.Load(req.NamespacedName)
-	var c *v1alpha2.EtcdCluster
+	var c *v1alpha2.EtcdCluster                                   // nil if it was deleted
 	for _, from := range []client.Reader{r.Client, r.APIReader} { // the cache tells whether a live read is needed
 		c = &v1alpha2.EtcdCluster{}
 		if err := from.Get(ctx, req.NamespacedName, c); apierrors.IsNotFound(err) {
@@ -64,22 +64,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 			return reconcile.Result{}, nil
 		}
 	}
-	policies, err := r.listPolicies(ctx, req.NamespacedName)
-	var current types.UID
-	if c != nil {
-		current = c.UID
-	}
-	var left []previous
-	if err == nil {
-		left, err = r.readPrevious(ctx, req.Name, current, policies)
-	}
-	d := decidePrevious(left, c, r.AllowSpec)
-	if err == nil && !d.writes() && needsReconcile(c) {
-		d, err = r.readAndDecide(ctx, c, policies, left)
-	}
-	if err == nil && d.writes() {
-		err = r.write(ctx, c, d)
-	}
+	d, left, err := r.takeStep(ctx, req.NamespacedName, c)
 	if kube.IsBlocked(err) && needsReconcile(c) {
 		d = stall(v1alpha2.ReasonPolicyRefused, "%.1000s", err.Error())
 		err = nil
@@ -94,10 +79,34 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if needsReconcile(c) {
 		result, err = r.publish(ctx, c, d.Condition)
 	}
-	if err == nil && slices.ContainsFunc(left, func(p previous) bool { return p.inUse }) {
+	if err == nil && clustersInUse(left) != nil {
 		result.RequeueAfter = previousDelay
 	}
 	return result, err
+}
+
+// takeStep decides, and makes the write of that decision. The policies of deleted clusters come first.
+func (r *Reconciler) takeStep(ctx context.Context, key types.NamespacedName, c *v1alpha2.EtcdCluster) (decision, []previous, error) {
+	policies, err := r.listPolicies(ctx, key)
+	if err != nil {
+		return decision{}, nil, err
+	}
+	var current types.UID
+	if c != nil {
+		current = c.UID
+	}
+	left, err := r.readPrevious(ctx, key.Name, current, policies)
+	if err != nil {
+		return decision{}, nil, err
+	}
+	d := decidePrevious(left, c, r.AllowSpec)
+	if !d.writes() && needsReconcile(c) {
+		d, err = r.readAndDecide(ctx, c, policies, left)
+	}
+	if err == nil && d.writes() {
+		err = r.write(ctx, c, d)
+	}
+	return d, left, err
 }
 
 // listPolicies returns the policies of a cluster's namespace, and remembers whether one has the cluster's label.
