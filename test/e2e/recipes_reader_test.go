@@ -110,7 +110,7 @@ func (r *reader) tryLine(line string) (string, error) {
 	cmd.Dir, cmd.WaitDelay = r.dir, time.Second
 	cmd.Env = []string{
 		"HOME=" + r.dir, "KUBECONFIG=" + filepath.Join(r.dir, "kubeconfig"),
-		"PATH=" + programs + ":" + testbed.Programs() + ":" + os.Getenv("PATH"),
+		"PATH=" + r.dir + ":" + programs + ":" + testbed.Programs() + ":" + os.Getenv("PATH"),
 	}
 	out, err := cmd.CombinedOutput()
 	return string(out), err

@@ -308,6 +308,7 @@ var suites = map[string][]string{
 		"TestScheduledSnapshotsSurviveFaultsUnderLoad",
 		"TestStuckLearnerIsReplacedUnderANewName",
 	},
-	"faults": {"TestFaultsOnRealKubelets"},
-	"year":   {"TestClustersRunUnattendedForAYear"},
+	"careless": {"TestCarelessUserLosesNothing"},
+	"faults":   {"TestFaultsOnRealKubelets"},
+	"year":     {"TestClustersRunUnattendedForAYear"},
 }

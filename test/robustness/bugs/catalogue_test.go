@@ -183,6 +183,13 @@ var bugs = []bug{
 		message: `(?m)^\s*--- FAIL: .*`,
 	},
 	{
+		name: "retained-volumes-deleted, deployed", deployed: true,
+		breaks: "The volumes of members are deleted with their cluster, although they should be retained.",
+		edits:  []edit{{"internal/storage/retained.go", "Recovered:\n\t\treturn RetainsData(c)", "Recovered:\n\t\treturn false"}},
+		suite:  append(testbed("TestCarelessUserLosesNothing"), "-args", "-actions=delete -f demo.yaml$"), caughtBy: "testbed: a careless user",
+		message: `no printed command ends the outage.*`,
+	},
+	{
 		name:   "memory-awaits-changes",
 		breaks: "A member that ran out of memory gets no more while another change is open.",
 		edits: []edit{
