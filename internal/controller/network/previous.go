@@ -46,7 +46,8 @@ func (r *Reconciler) readPrevious(
 ) (all []previous, _ error) {
 	for i := range policies {
 		p := &policies[i]
-		if !identity.IsPreviousOrphan(p, name, current) || !isCopy(p) && !resource.IsPolicyName(name, p.Name) {
+		hasOurName := isCopy(p) || resource.IsPolicyName(name, p.Name)
+		if !hasOurName || !identity.IsPreviousOrphan(p, name, current) {
 			continue
 		}
 		var pods corev1.PodList
