@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -30,29 +31,38 @@ import (
 const (
 	applicationSecret = "demo-client-app"
 	journalPrefix     = "/app/journal/"
-	// An application overwrites 20 keys, with one value of historyValue bytes each historyPause. yearHistory takes about half an hour.
-	historyValue = 64 << 10
-	historyPause = 700 * time.Millisecond
-	yearHistory  = 3 * yearQuota
+	hotPrefix         = "/app/hot/"
+	// An application overwrites hotKeys keys in turn, one each historyPause. With values of historyValue bytes, that fills the quota three
+	// times in about half an hour.
+	hotKeys        = 20
+	historyValue   = 64 << 10
+	historyPause   = 700 * time.Millisecond
+	yearOverwrites = 3 * yearQuota / historyValue
+	// smallValue is for the cluster without settings. Its snapshots have the whole history, and would take the CPU from the others.
+	smallValue = 1 << 10
 )
 
 // application is the user app. Like the clients of the manual, it connects to the Service, sends keepalives, and reloads its Secret.
 type application struct {
-	load    *traffic.Load
-	history *atomic.Int64 // the bytes of acknowledged overwrites
+	load       *traffic.Load
+	overwrites *atomic.Int64 // how many were acknowledged. Each value begins with the number of its overwrite
 }
 
-func (c *cluster) startApplication() application {
+func (c *cluster) startApplication(valueSize int) application {
 	c.t.Helper()
 	service := net.JoinHostPort(c.clientService().Spec.ClusterIP, "2379")
 	find := func(context.Context) ([]string, error) { return []string{service}, nil }
+	var secure *tls.Config
+	if c.secured.Load() {
+		secure = c.reloadingTLS(applicationSecret)
+	}
 	dial := func(endpoints ...string) (*clientv3.Client, error) {
 		return clientv3.New(clientv3.Config{
-			Endpoints: endpoints, TLS: c.reloadingTLS(applicationSecret), Logger: zap.NewNop(),
+			Endpoints: endpoints, TLS: secure, Logger: zap.NewNop(),
 			DialKeepAliveTime: 10 * time.Second, DialKeepAliveTimeout: 5 * time.Second,
 		})
 	}
-	app := application{history: &atomic.Int64{}}
+	app := application{overwrites: &atomic.Int64{}}
 	app.load = c.startLoadWith(func(ctx context.Context, j *traffic.Journal, _ string, _ traffic.Endpoints, _ traffic.Dialer) *traffic.Load {
 		return traffic.StartLight(ctx, j, journalPrefix, find, dial)
 	})
@@ -60,17 +70,28 @@ func (c *cluster) startApplication() application {
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	c.t.Cleanup(func() { etcd.Close() })
 	c.repeat(historyPause, func(ctx context.Context) {
-		written := app.history.Load()
-		if written >= yearHistory {
+		n := app.overwrites.Load()
+		if n == yearOverwrites {
 			return
 		}
 		ctx, cancel := context.WithTimeout(ctx, callLimit)
 		defer cancel()
-		if _, err := etcd.Put(ctx, fmt.Sprint("/app/hot/", written/historyValue%20), strings.Repeat("x", historyValue)); err == nil {
-			app.history.Add(historyValue)
+		if _, err := etcd.Put(ctx, fmt.Sprint(hotPrefix, n%hotKeys), fmt.Sprintf("%-*d", valueSize, n)); err == nil {
+			app.overwrites.Add(1)
 		}
 	})
 	return app
+}
+
+// expectOverwritesIn verifies that each hot key has its last acknowledged value, or a later one.
+func (a application) expectOverwritesIn(c *cluster) {
+	c.t.Helper()
+	acked := a.overwrites.Load()
+	stored := c.readAll(hotPrefix)
+	for n := max(acked-hotKeys, 0); n < acked; n++ {
+		key := fmt.Sprint(hotPrefix, n%hotKeys)
+		c.Expect(strconv.Atoi(strings.TrimSpace(stored[key]))).To(gomega.BeNumerically(">=", n), "the overwrite in %s of %s", key, c.name)
+	}
 }
 
 // repeat calls do in the background, once in each period, until stop is called or the test ends.

@@ -39,13 +39,14 @@ func (y *year) takeStock() stock {
 	return s
 }
 
-// countObjects leaves out the kinds of objects that come and go.
-func (c *cluster) countObjects() map[string]int {
+// countObjects leaves out the kinds of objects that come and go. By default, the PVC of a lost member stays for a day.
+func (c *yearCluster) countObjects() map[string]int {
 	c.t.Helper()
 	counts := map[string]int{}
 	for _, object := range inventory(c.t, c.namespace) {
 		kind := object[:strings.IndexAny(object, "./")]
-		if !slices.Contains([]string{"pod", "job", "etcdsnapshot", "etcddefrag"}, kind) {
+		staysForADay := c.isPlain && kind == "persistentvolumeclaim"
+		if !staysForADay && !slices.Contains([]string{"pod", "job", "etcdsnapshot", "etcddefrag"}, kind) {
 			counts[kind]++
 		}
 	}
@@ -80,7 +81,9 @@ func (y *year) expectSameOperator(beginning stock) {
 }
 
 // warnings returns the problems and warnings of "kubectl etcd doctor".
-func (c *cluster) warnings() (all []string) {
+func (c *cluster) warnings() []string { return c.findings(doctor.Problem, doctor.Warning) }
+
+func (c *cluster) findings(severities ...doctor.Severity) (all []string) {
 	c.t.Helper()
 	out, _ := c.tryPlugin("doctor", c.name, "-o", "json") // findings set the exit code
 	var list diagnose.ReportList
@@ -88,7 +91,7 @@ func (c *cluster) warnings() (all []string) {
 	c.Expect(list.Items).To(gomega.HaveLen(1), out)
 	report := list.Items[0]
 	for _, finding := range report.Findings {
-		if finding.Severity != doctor.Advice {
+		if slices.Contains(severities, finding.Severity) {
 			all = append(all, finding.Check+": "+finding.Evidence)
 		}
 	}
@@ -98,13 +101,17 @@ func (c *cluster) warnings() (all []string) {
 // latencyChecks measure the machine, on which all nodes share the CPUs and one disk. So the test reports them, and does not fail.
 const latencyChecks = "SlowDisk|SlowDatabase|SlowNetwork"
 
-// expectNoWarning gives warnings the time to end by themselves.
+// expectNoWarning gives warnings the time to end by themselves. The cluster without settings keeps those that ask for some.
 func (y *year) expectNoWarning() {
 	y.t.Logf("minute %.1f: the year ends", time.Since(y.began).Minutes())
 	for _, c := range y.clusters {
 		c.awaitFor(2*waitLimit, "neither doctor nor the operator warns", func() {
 			o := c.get()
 			c.Expect(condition(o, v1alpha2.ConditionMembersSlow)).To(gomega.BeEmpty())
+			if c.isPlain {
+				c.Expect(c.findings(doctor.Problem)).To(gomega.BeEmpty())
+				return
+			}
 			c.Expect(condition(o, v1alpha2.ConditionAtRisk)).To(gomega.MatchRegexp(`^$|risks: ((%s)(, )?)+;`, latencyChecks))
 			c.Expect(c.warnings()).To(gomega.Or(gomega.BeEmpty(), gomega.HaveEach(gomega.MatchRegexp("^(%s):", latencyChecks))))
 		})
@@ -125,7 +132,7 @@ func (y *year) expectNoLeftovers(beginning stock) {
 		var volumes corev1.PersistentVolumeList
 		first.Expect(testbed.List(first.ctx, &volumes)).To(gomega.Succeed())
 		others := func(v corev1.PersistentVolume) bool { return v.Spec.StorageClassName != y.class }
-		first.Expect(len(slices.DeleteFunc(volumes.Items, others))).To(gomega.Equal(3 * len(y.clusters)))
+		first.Expect(len(slices.DeleteFunc(volumes.Items, others))).To(gomega.Equal(3 * len(y.configured())))
 	})
 }
 
@@ -161,7 +168,12 @@ func (c *yearCluster) expectRetention(firstSegment string) {
 func (y *year) expectNoEdits() {
 	for _, c := range y.clusters {
 		c.kubectl("diff", "--server-side", "--filename="+c.manifest)
-		c.Expect(c.get().Generation).To(gomega.BeEquivalentTo(2), "the spec was created, and got its patches")
+		edits := c.get().Generation - 1
+		if c.isPlain {
+			c.Expect(edits).To(gomega.BeZero())
+		} else {
+			c.Expect(edits).To(gomega.BeEquivalentTo(1), "the spec got its patches")
+		}
 	}
 }
 
@@ -169,6 +181,7 @@ func (y *year) stopClientsAndVerify() {
 	y.api.stop()
 	y.api.awaitInformersAtEnd()
 	y.api.logFailures()
+	y.api.Expect(y.api.failures*1000).To(gomega.BeNumerically("<=", y.api.requests), "less than 99.9 % of the requests have succeeded")
 	y.api.server.Kill()
 	for _, c := range y.clusters {
 		c.stopAndVerify(c.load)
@@ -185,13 +198,14 @@ func (y *year) restoreNewestPoints() {
 		c.Expect(err).NotTo(gomega.HaveOccurred())
 		c.awaitArchived("--until-revision", strconv.FormatInt(newest.Header.Revision, 10))
 		restored := &cluster{Gomega: c.Gomega, t: c.t, ctx: c.ctx, namespace: c.namespace, name: "copy"}
-		restored.secured.Store(true)
+		restored.secured.Store(!c.isPlain)
 		restored.restoreFromBucket(c.getSchedule().Spec.Destination, "--like", c.name)
 		copies = append(copies, restored)
 	}
 	for i, c := range y.clusters {
 		copies[i].awaitReady(3)
 		c.Expect(c.load.Journal.Check(c.load.Journal.Acked(), copies[i].readAll(journalPrefix))).To(gomega.Succeed(), "the restored data")
+		c.expectOverwritesIn(copies[i])
 	}
 	y.api.expectJournalIn(copies[0])
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/onsi/gomega"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -33,7 +34,7 @@ const (
 )
 
 // TestClustersRunUnattendedForAYear compresses the events of a year into less than an hour. After the upgrade of the operator, the only
-// edit of the clusters is the opt-in to patches. Certificates expire, backups run and history grows all the time.
+// edit of a spec is the opt-in to patches. Certificates expire, backups run and history grows all the time.
 func TestClustersRunUnattendedForAYear(t *testing.T) {
 	y := beginYear(t)
 	y.pass("the operator is upgraded", y.upgradeOperator)
@@ -43,6 +44,7 @@ func TestClustersRunUnattendedForAYear(t *testing.T) {
 	y.pass("a node dies", y.loseNode)
 	y.pass("a disk is slow", y.slowLeaderDisk)
 	y.pass("the store is down", y.loseStore)
+	y.pass("keys are deleted, and brought back", y.undelete)
 	y.pass("certificates and CAs are renewed", y.awaitRenewals)
 	y.pass("members move to the new node", y.awaitSpread) // only five minutes after the last restart of a CA rotation
 	y.pass("all nodes are drained again", func() { y.drainNodes(exceptOperator) })
@@ -60,29 +62,33 @@ func TestClustersRunUnattendedForAYear(t *testing.T) {
 type year struct {
 	t        *testing.T
 	began    time.Time
-	class    string // of all volumes
+	class    string // of the zonal volumes
 	clusters []*yearCluster
 	api      *apiClients // of the kube-apiserver that uses the first cluster
 }
 
-// yearCluster is a cluster of testdata/year.yaml, with its application.
+// yearCluster is a cluster with its backup and its application.
 type yearCluster struct {
 	*bucketCluster
 	application
 	manifest string // the path of the file that was applied
+	isPlain  bool   // it has no settings, and local disks
 	first    struct {
 		tls         *v1alpha2.TLSStatus
 		certificate []byte // of the application
 	}
 }
 
-// beginYear lets the operator of an earlier commit create two clusters.
+// configured returns the clusters of testdata/year.yaml.
+func (y *year) configured() []*yearCluster { return y.clusters[:2] }
+
+// beginYear lets the released operator create two clusters.
 func beginYear(t *testing.T) *year {
-	deployRelease(t, releasedWithPromotions, "IMG=localhost/etcd-operator:released") // the upgrade changes the image, as a real one does
+	deployRelease(t, releasedWithPatches, "IMG=localhost/etcd-operator:released") // the upgrade changes the image, as a real one does
 	y := &year{t: t, began: time.Now(), class: testbed.ZonalVolumes(t, storagev1.VolumeBindingWaitForFirstConsumer, bed.ThreeZones)}
 	// kube-apiserver compacts by itself. It would need a restart for a new client CA.
-	y.create("$COMPACTION", "", "$CLIENT_CA", longCA, "$PEER_CA", shortCA)
-	y.create("$CLIENT_CA", shortCA, "$PEER_CA", shortCA)
+	y.create("year.yaml", "$COMPACTION", "", "$CLIENT_CA", longCA, "$PEER_CA", shortCA)
+	y.create("year.yaml", "$CLIENT_CA", shortCA, "$PEER_CA", shortCA)
 	for _, c := range y.clusters {
 		c.beginService()
 	}
@@ -90,9 +96,11 @@ func beginYear(t *testing.T) *year {
 	return y
 }
 
-// create applies testdata/year.yaml. values are pairs of a placeholder and its text.
-func (y *year) create(values ...string) *yearCluster {
+// create applies a file of testdata, and the backup. values are pairs of a placeholder and its text.
+func (y *year) create(file string, values ...string) *yearCluster {
 	c := &yearCluster{bucketCluster: &bucketCluster{cluster: newExample(y.t)}, manifest: filepath.Join(y.t.TempDir(), "year.yaml")}
+	c.isPlain = file == "year-plain.yaml"
+	c.secured.Store(!c.isPlain)
 	y.clusters = append(y.clusters, c)
 	c.bucket = c.newBucket()
 	c.writeStoreSecret(c.bucket, nil)
@@ -103,10 +111,12 @@ func (y *year) create(values ...string) *yearCluster {
 	destination, err := json.Marshal(at)
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 
-	template, err := os.ReadFile("testdata/year.yaml")
+	template, err := os.ReadFile("testdata/" + file)
+	c.Expect(err).NotTo(gomega.HaveOccurred())
+	backup, err := os.ReadFile("testdata/year-backup.yaml")
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	text := strings.NewReplacer(append(values, "$CLASS", y.class, "$QUOTA", strconv.Itoa(yearQuota), "$DESTINATION", string(destination),
-		"$COMPACTION", "autoCompactionRetention: "+yearRetention)...).Replace(string(template))
+		"$COMPACTION", "autoCompactionRetention: "+yearRetention)...).Replace(string(template) + "---\n" + string(backup))
 	c.Expect(os.WriteFile(c.manifest, []byte(text), 0o600)).To(gomega.Succeed())
 	c.kubectl("apply", "--server-side", "--filename="+c.manifest)
 	c.watchInvariantsEvery(10 * time.Second) // each check needs a TLS handshake, and nine members leave little CPU
@@ -117,11 +127,15 @@ func (y *year) create(values ...string) *yearCluster {
 func (c *yearCluster) beginService() {
 	c.t.Helper()
 	c.awaitReady(3)
-	c.awaitAuth("True")
 	c.awaitTimeline()
+	if c.isPlain {
+		c.application = c.startApplication(smallValue)
+		return
+	}
+	c.awaitAuth("True")
 	c.first.tls = c.get().Status.TLS
 	c.first.certificate = c.issuedSecret(applicationSecret)[corev1.TLSCertKey]
-	c.application = c.startApplication()
+	c.application = c.startApplication(historyValue)
 }
 
 func (c *cluster) kubectl(args ...string) {
@@ -137,6 +151,7 @@ func (y *year) pass(event string, run func()) {
 	for _, c := range y.clusters {
 		c.awaitReady(3)
 		c.awaitAcks(c.load, 20)
+		c.expectOverwritesIn(c.cluster)
 		c.expectWholeArchive()
 		y.t.Logf("%s: longest gap between writes %s; doctor warns of %q", c.namespace, c.load.Journal.TakeGap().Took, c.warnings())
 	}
@@ -154,7 +169,7 @@ func (c *yearCluster) expectWholeArchive() {
 // upgradeOperator also creates the third cluster.
 func (y *year) upgradeOperator() {
 	upgradeWithoutRestarts(y.t, y.clusters[0].cluster, y.clusters[1].cluster)
-	y.create("$CLIENT_CA", longCA, "$PEER_CA", longCA).beginService()
+	y.create("year-plain.yaml").beginService()
 }
 
 // exceptOperator keeps the operator's process, whose goroutines are compared at the end.
@@ -172,12 +187,12 @@ func (y *year) drainNodes(flags ...string) {
 }
 
 func (y *year) patchEtcd() {
-	for _, c := range y.clusters {
+	for _, c := range y.configured() {
 		c.change(func(o *v1alpha2.EtcdCluster) {
 			o.Spec.UpdateStrategy.Patches = &v1alpha2.PatchSchedule{Schedule: "* * * * *"}
 		})
 	}
-	for _, c := range y.clusters {
+	for _, c := range y.configured() {
 		(&busyCluster{cluster: c.cluster}).awaitVersion("3.6.18", 3)
 	}
 }
@@ -220,6 +235,19 @@ func (y *year) loseStore() {
 	start()
 }
 
+// undelete deletes all keys of an application's journal while it writes, and restores them from the archive.
+func (y *year) undelete() {
+	c := y.clusters[1]
+	acked := c.load.Journal.Acked()
+	deleted, err := c.dialAll().Delete(c.callContext(), journalPrefix, clientv3.WithPrefix())
+	c.Expect(err).NotTo(gomega.HaveOccurred())
+	c.Expect(deleted.Deleted).To(gomega.BeNumerically(">=", len(acked)))
+	c.awaitArchived("--until-revision", strconv.FormatInt(deleted.Header.Revision, 10))
+	before := strconv.FormatInt(deleted.Header.Revision-1, 10)
+	c.runPlugin("restore-keys", c.name, "--prefix", journalPrefix, "--until-revision", before, "--only-missing", "--apply")
+	c.verify(c.load)
+}
+
 func (y *year) awaitSpread() {
 	for _, c := range y.clusters {
 		c.await("each node has one member", func() {
@@ -242,7 +270,7 @@ func (y *year) slowLeaderDisk() {
 }
 
 func (y *year) awaitRenewals() {
-	for _, c := range y.clusters {
+	for _, c := range y.configured() {
 		c.awaitFor(2*waitLimit, "all that expires within the year is replaced", func() {
 			o := c.get()
 			c.expectRenewed(c.first.tls.Client, o.Status.TLS.Client, o.Spec.TLS.Client.Auto.CADuration)
@@ -264,6 +292,6 @@ func (c *cluster) expectRenewed(first, now *v1alpha2.PlaneTLSStatus, caDuration 
 
 func (y *year) awaitHistory() {
 	for _, c := range y.clusters {
-		c.await("the application has written its history", func() { c.Expect(c.history.Load()).To(gomega.BeNumerically(">=", yearHistory)) })
+		c.await("the history is written", func() { c.Expect(c.overwrites.Load()).To(gomega.BeEquivalentTo(yearOverwrites)) })
 	}
 }

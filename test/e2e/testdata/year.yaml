@@ -1,5 +1,5 @@
-# The production example with a continuous backup, and with minutes in place of days. The timers that decide about failures keep their
-# defaults. No lifetime is a whole number of minutes, which doctor would take for a mistyped number of months.
+# The production example, with minutes in place of days. The timers that decide about failures keep their defaults.
+# No lifetime is a whole number of minutes, which doctor would take for a mistyped number of months.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata: {name: demo}
@@ -36,17 +36,6 @@ metadata:
   name: demo-client-app
   labels: {etcd-operator.cozystack.io/client-certificate-of: demo}
   annotations: {etcd-operator.cozystack.io/common-name: app}
----
-apiVersion: etcd-operator.cozystack.io/v1alpha2
-kind: EtcdSnapshotSchedule
-metadata: {name: often}
-spec:
-  clusterRef: {name: demo}
-  schedule: "@every 4m"
-  continuous: {}
-  destination: $DESTINATION
-  retention: {keepFor: 8m30s}
-  verify: {period: 8m}
 ---
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdDefragPolicy
