@@ -105,7 +105,7 @@ func ensureInitialMembers(c model.Cluster) (model.Decision, bool) {
 	// Every member gets its permission to start empty before the cluster ID is recorded. Otherwise a late starter would count as lost.
 	if m, ok := c.FirstMember(func(m model.Member) bool { return !m.StartGranted && !m.Recorded }); ok {
 		return model.TakeStep(model.GrantEmptyStart{Member: m.Ref()}, reasons.Bootstrapping,
-			fmt.Sprintf("allowing %s to start once on an empty volume", m.Name))
+			fmt.Sprintf("allowing the first start of %s", m.Name))
 	}
 	return model.NoDecision()
 }

@@ -98,7 +98,7 @@ func disposeOf(c model.Cluster, o model.Leftover) (model.Decision, bool) {
 	switch refusal := safety.Check(c, model.DeleteLeftover(o), 0); {
 	case refusal.Allowed():
 		return model.TakeStep(model.DeleteLeftover(o), reasons.CleaningUp,
-			fmt.Sprintf("deleting %s %s, which is left over from a recovery", o.Kind, o.Name))
+			fmt.Sprintf("deleting %s %s, which the recovery no longer needs", o.Kind, o.Name))
 	case !slices.ContainsFunc(c.SetAside, func(a model.SetAsideVolume) bool { return a.Volume == o.Name }):
 		return model.TakeStep(model.SetAside{Volume: o.Name}, reasons.SettingVolumeAside,
 			"setting a PVC aside (retained, but unused): "+refusal.Why)
