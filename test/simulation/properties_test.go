@@ -135,7 +135,7 @@ func (r *randomHistory) asksForOutage() bool {
 
 func (r *randomHistory) pauseAndResume() {
 	for _, m := range r.members() {
-		if strings.Contains(r.message(), "delete Pod "+m.Name) {
+		if strings.Contains(r.message(), "delete pod "+m.Name) {
 			r.watchdog.disabled = true // the deleted volume goes with the Pod
 			r.stopPod(m.Name)
 			r.watchdog.disabled = false

@@ -222,7 +222,7 @@ func TestLostMemberIsReportedDuringAPause(t *testing.T) {
 	all := w.members()
 	w.deleteUnusedPVCOf(all[0].Name)
 	w.waitFor("the status reports the lost volume", func() bool {
-		return w.reason() == "Paused" && strings.Contains(w.message(), "to replace 1 without data")
+		return w.reason() == "Paused" && strings.Contains(w.message(), "1 without data will be replaced")
 	})
 	w.scale(3)
 	w.waitFor("the member is replaced", w.ready)
