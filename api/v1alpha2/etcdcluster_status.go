@@ -99,7 +99,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	TLS *TLSStatus `json:"tls,omitempty"`
 
-	// WantedVersion is spec.version. If the spec has no version, it is the last one that the spec had, or the one that the
+	// WantedVersion is spec.version. If the spec has no version, it is the last one that a member has run, or the one that the
 	// operator chose. A scheduled patch overrides it.
 	//
 	// +kubebuilder:validation:MaxLength=32

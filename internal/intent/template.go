@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"reflect"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -170,11 +171,22 @@ func WithoutFailedSettings(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 // WantedVersion returns the version of etcd that c asks for. It is empty if the spec leaves it to the operator, and the operator has not
 // chosen one yet. It is newer than spec.version after a scheduled patch, and while a downgrade lacks consent.
 func WantedVersion(c *v1alpha2.EtcdCluster) string {
-	version := cmp.Or(c.Spec.Version, chosenVersion(c), c.Status.WantedVersion)
+	version := cmp.Or(c.Spec.Version, chosenVersion(c), recordedVersion(c))
 	if MissingConsent(c, version) != "" {
 		version = c.Status.Template.Version
 	}
 	return patchedVersion(c, version)
+}
+
+// recordedVersion returns the version for a spec without one. The removal of spec.version cancels a change that no member runs, so that a
+// rollback of the manifest takes a mistyped version back.
+func recordedVersion(c *v1alpha2.EtcdCluster) string {
+	st := &c.Status
+	runsIt := func(m v1alpha2.MemberSummary) bool { return m.Version == st.WantedVersion }
+	if st.WantedVersion == "" || st.Template == nil || slices.ContainsFunc(st.Members, runsIt) {
+		return st.WantedVersion
+	}
+	return st.Template.Version
 }
 
 // IsUnchanged compares a value with an edited copy. It tries the faster DeepEqual first, because the two are usually identical.

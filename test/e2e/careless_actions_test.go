@@ -37,7 +37,7 @@ type action struct {
 	typo string
 	// anyResult is true for such variants, and where the result depends on earlier turns.
 	anyResult bool
-	// cleanup undoes what the original spec does not.
+	// cleanup deletes the other clusters that the line creates.
 	cleanup string
 	// alone means that the line disturbs all clusters.
 	alone bool
@@ -105,10 +105,7 @@ var pluginActions = []action{
 	{line: "kubectl etcd recover demo", typo: "kubectl etcd recover demo --from volumes"},
 	{line: "kubectl etcd restart demo", typo: "kubectl etcd restart demo-client"},
 	{line: "kubectl etcd revoke-leases demo --yes", typo: "kubectl etcd revoke-leases demo --yes --idle 1"},
-	{
-		line: "kubectl etcd upgrade demo --to 3.7.4 --yes", typo: "kubectl etcd upgrade demo --to 3.7.55 --yes",
-		cleanup: "kubectl etcd upgrade demo --to 3.7.5 --yes", // without spec.version, a cluster keeps the last one that it had
-	},
+	{line: "kubectl etcd upgrade demo --to 3.7.4 --yes", typo: "kubectl etcd upgrade demo --to 3.7.55 --yes"},
 	{line: "kubectl etcd restore demo --in-place --from present --apply", typo: "kubectl etcd restore demo --from present --apply"},
 	{line: "kubectl etcd restore demo --in-place --cancel", typo: "kubectl etcd restore demo --from volumes --apply", anyResult: true},
 	{
@@ -176,7 +173,7 @@ func drawTurns(random *rand.Rand) map[setup][]turn {
 	for _, a := range slices.Concat(kubectlActions, helmActions, pluginActions) {
 		deal(a, ordinaryPatience)
 		if a.typo != "" {
-			deal(action{line: a.typo, on: a.on, anyResult: true, cleanup: a.cleanup}, ordinaryPatience)
+			deal(action{line: a.typo, on: a.on, anyResult: true}, ordinaryPatience)
 			a.anyResult = true
 			deal(a, 0.1+random.Float64())
 		}

@@ -247,6 +247,23 @@ func TestUnsetVersionIsChosenOnce(t *testing.T) {
 	}
 }
 
+// A rollback to a manifest without the field version has to take a mistyped one back.
+func TestRemovingAVersionThatNoMemberRunsCancelsIt(t *testing.T) {
+	for _, mistyped := range []string{"3.6.17", "3.9.0"} { // one crashes, and the other is refused
+		t.Run(mistyped, func(t *testing.T) {
+			w := newWorld(t, 1)
+			runningVersion("3.6.16")(w)
+			w.kubelet.crashingVersion = mistyped
+			w.setVersion(mistyped)
+			w.waitFor("the cluster is stalled", func() bool {
+				return meta.IsStatusConditionTrue(w.cluster().Status.Conditions, v1alpha2.ConditionStalled)
+			})
+			w.setVersion("")
+			w.waitFor("the cluster is ready with its version", func() bool { return w.ready() && w.countAtVersion("3.6.16") == 3 })
+		})
+	}
+}
+
 func TestVersionThatIsKnownToCrashReachesNoMember(t *testing.T) {
 	w := newWorld(t, 1)
 	runningVersion("3.5.35")(w)

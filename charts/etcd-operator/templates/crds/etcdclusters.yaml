@@ -7522,7 +7522,7 @@ spec:
                 x-kubernetes-int-or-string: true
               wantedVersion:
                 description: WantedVersion is spec.version. If the spec has no version,
-                  it is the last one that the spec had, or the one that the operator
+                  it is the last one that a member has run, or the one that the operator
                   chose. A scheduled patch overrides it.
                 maxLength: 32
                 type: string
