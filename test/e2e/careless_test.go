@@ -219,7 +219,7 @@ func (u *carelessUser) firstCommandIn(text string) string {
 	switch command := printedCommand.FindString(text); {
 	case strings.HasPrefix(command, "apply"):
 		return u.install
-	case namesALoss.MatchString(command):
+	case namesALoss.MatchString(command), strings.Contains(text, "may lose"):
 		return ""
 	default:
 		return command

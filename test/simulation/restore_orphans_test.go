@@ -73,7 +73,7 @@ func TestOrphansAreRestoredBesideADeadNode(t *testing.T) {
 	x, voters := newOrphans(t)
 	x.powerOffNodeOf(voters[0])
 	x.chooseVolumes(voters...)
-	x.requireOrphansServe(2, "to choose other volumes")
+	x.requireOrphansServe(2, "to go on without data-"+voters[0])
 	x.chooseVolumes(voters[1:]...)
 	x.requireOrphansServe(2, "delete etcdmember "+voters[0])
 	x.must(x.store.Delete(t.Context(), &v1alpha2.EtcdMember{Namespace: namespace, Name: voters[0]}))
@@ -152,5 +152,5 @@ func TestOrphansServeWhileAWrongOneIsOutOfReach(t *testing.T) {
 	x.must(x.store.Update(t.Context(), pvc))
 	x.powerOffNodeOf(voters[0])
 	x.chooseVolumes(voters...)
-	x.requireOrphansServe(2, "to choose other volumes")
+	x.requireOrphansServe(2, "to go on without data-"+voters[0])
 }

@@ -58,7 +58,7 @@ func restoreVolumes(c model.Cluster) (model.Decision, bool) {
 	}
 	if i := slices.IndexFunc(c.Recovery.Sources, func(s model.DataSource) bool { return s.InUse }); i >= 0 {
 		return awaitInRecovery(c, "waiting until the Pod that uses "+c.Recovery.Sources[i].Name+" is gone; "+
-			"if its node is off, delete that Node; "+otherVolumesAdvice(c.Origin))
+			"if its node is off, delete that Node; "+otherVolumesAdvice(c, c.Recovery.Sources[i].Name))
 	}
 	return model.TakeStep(model.ChooseData{Source: source.Name}, reasons.Restoring,
 		c.Recovery.Successor.Name+" has restored the data of "+source.Name)
@@ -87,8 +87,25 @@ func stopPreviousMember(c model.Cluster) (model.Decision, bool) {
 		"stopping "+name+" of the previous cluster; its PVC is retained")
 }
 
-func otherVolumesAdvice(o model.PreviousClusterSigns) string {
-	return "to choose other volumes, run: " + o.RestoreCommand("volume/PVC,PVC")
+// otherVolumesAdvice returns the command that restores from the chosen volumes, except the unreadable ones and those that are stuck.
+func otherVolumesAdvice(c model.Cluster, stuck ...string) string {
+	var kept, omitted []string
+	for _, s := range c.Recovery.Sources {
+		if s.State == model.Unreadable || slices.Contains(stuck, s.Name) {
+			omitted = append(omitted, s.Name)
+		} else {
+			kept = append(kept, s.Name)
+		}
+	}
+	if kept == nil || omitted == nil {
+		return "to choose other volumes, run: " + c.Origin.RestoreCommand("volume/PVC,PVC")
+	}
+	without := strings.Join(omitted, " and ")
+	voters := max(len(c.Recovery.Sources), c.Want) // the PVCs of some voters may be gone
+	if !safety.IsDataComplete(voters, len(kept)) {
+		without += ", which may lose acknowledged writes"
+	}
+	return "to go on without " + without + ", run: " + c.Origin.RestoreCommand("volume/"+strings.Join(kept, ","))
 }
 
 // successorQuotaAdvice says how to free a PVC if a quota refuses the first volume of a new cluster. All chosen volumes have been read by

@@ -302,7 +302,7 @@ func cannotForm(c model.Cluster, m model.Member) bool {
 // failRecovery aborts a recovery: the rule "resume" then starts the paused members. After the point of no return, it stalls instead.
 func failRecovery(c model.Cluster, why string) (model.Decision, bool) {
 	if c.Recovery.AwaitsInitialData() {
-		return model.Stall(reasons.VolumesRetained, why+"; "+otherVolumesAdvice(c.Origin))
+		return model.Stall(reasons.VolumesRetained, why+"; "+otherVolumesAdvice(c))
 	}
 	if !canAbortRecovery(c) {
 		return model.NoUsableData.Mark(model.Stall(reasons.NoUsableData,

@@ -127,7 +127,7 @@ func isDispensable(c model.Cluster, s, newest model.DataSource) bool {
 func skipAdvice(c model.Cluster, s model.DataSource, suffices bool) (string, model.RecoveryObstacle) {
 	switch {
 	case c.Recovery.AwaitsInitialData():
-		return "; " + otherVolumesAdvice(c.Origin), ""
+		return "; " + otherVolumesAdvice(c, s.Name), ""
 	case suffices && (!c.IsResponding(s.Member) || c.IsSpare(s.Member)):
 		return "; to skip it, use " + c.Command("recover", "--yes --force"), ""
 	case !canAbortRecovery(c):
