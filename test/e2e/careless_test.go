@@ -274,6 +274,9 @@ func (u *carelessUser) restoreSpec() {
 	u.enter(fmt.Sprintf(`kubectl patch etcdcluster demo --type=json -p '[{"op": "replace", "path": "/spec", "value": %s}]'`, u.spec))
 	u.enter(u.install)
 	u.awaitReady(3)
-	u.await("the Service takes a write", func() { u.Expect(u.writeThroughService()).To(gomega.Succeed()) })
+	u.await("the Service takes a write, with TLS if the spec has it", func() {
+		u.Expect(u.writeThroughService()).To(gomega.Succeed())
+		u.Expect(u.secured.Load()).To(gomega.Equal(u.get().Spec.TLS != nil))
+	})
 	u.awaitAcks(u.load, 4)
 }
