@@ -38,7 +38,13 @@ func AwaitedPolicy(c *v1alpha2.EtcdCluster) *metav1.Condition {
 // may not exist yet. It is also true for a moment after every change of the spec, so it must never close what is open already.
 func AwaitsIsolation(c *v1alpha2.EtcdCluster) bool {
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady)
-	return NeedsIsolation(c) && (ready == nil || ready.ObservedGeneration != c.Generation || AwaitedPolicy(c) != nil)
+	return LacksPolicy(c) || (NeedsIsolation(c) && ready.ObservedGeneration != c.Generation)
+}
+
+// LacksPolicy reports whether c needs a NetworkPolicy, and none is recorded.
+func LacksPolicy(c *v1alpha2.EtcdCluster) bool {
+	isUnknown := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady) == nil
+	return NeedsIsolation(c) && (isUnknown || AwaitedPolicy(c) != nil)
 }
 
 // StartsIsolated reports whether a cluster that has not bootstrapped yet will get the default policy.

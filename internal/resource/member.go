@@ -70,6 +70,9 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	m.Spec.SpreadWithNodeAffinity = c.Status.SpreadWithNodeAffinity
 	m.OwnerReferences = identity.ClusterOwner(c)
 	intent.ApplyFields(c, m, intent.AllFields)
+	if tls := m.Spec.TLS; tls != nil && tls.ClientMTLS && intent.LacksPolicy(c) { // like the others, it opens once the policy exists
+		tls.ClientPlaintext = false
+	}
 	if in.ReusableVolume != nil {
 		m.Spec.ClaimName = in.ReusableVolume.Name
 		m.Spec.Subdirectory = storage.Subdirectory(in.Ordinal)

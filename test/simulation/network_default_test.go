@@ -138,6 +138,7 @@ func TestARunningClusterAdmitsAnonymousClientsOnlyAfterItsNetworkPolicyExists(t 
 		"and more members": {open: func(s *clusterSpec) { s.TLS, s.Replicas = nil, new(int32(5)) }},
 		"no certificates":  {open: withoutCertificates},
 		"accept plaintext": {open: func(s *clusterSpec) { s.TLS.Client.AcceptPlaintext = true }},
+		"and a new member": {open: func(s *clusterSpec) { s.TLS.Client.AcceptPlaintext, s.Replicas = true, new(int32(4)) }},
 		"no passwords":     {before: withPassword, open: func(s *clusterSpec) { s.Auth.Enabled = false }},
 	} {
 		t.Run(name, func(t *testing.T) {
