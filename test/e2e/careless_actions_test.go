@@ -180,6 +180,20 @@ func drawTurns(random *rand.Rand) map[setup][]turn {
 	}
 	for _, s := range setups {
 		random.Shuffle(len(turns[s]), func(i, j int) { turns[s][i], turns[s][j] = turns[s][j], turns[s][i] })
+		limitRepairs(turns[s])
 	}
 	return turns
+}
+
+// limitRepairs keeps a cluster below the default of spec.memberReplacement.maxPerHour, at which the operator stops repairing.
+func limitRepairs(turns []turn) {
+	left := 4
+	for i := range turns {
+		if turns[i].situation != inRepair {
+			continue
+		}
+		if left--; left < 0 {
+			turns[i].situation = inRollout
+		}
+	}
 }
