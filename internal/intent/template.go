@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
 // ClassFor returns the class of the field for m. A restart would delete the data of an in-memory member, so such a member is replaced
@@ -184,6 +185,9 @@ func recordedVersion(c *v1alpha2.EtcdCluster) string {
 	st := &c.Status
 	runsIt := func(m v1alpha2.MemberSummary) bool { return m.Version == st.WantedVersion }
 	if st.WantedVersion == "" || st.Template == nil || slices.ContainsFunc(st.Members, runsIt) {
+		return st.WantedVersion
+	}
+	if etcdversion.IsOlder(etcdversion.MinorOf(st.Template.Version), st.ClusterVersion) { // all members are down, and their data needs it
 		return st.WantedVersion
 	}
 	return st.Template.Version

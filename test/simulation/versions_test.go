@@ -264,6 +264,16 @@ func TestRemovingAVersionThatNoMemberRunsCancelsIt(t *testing.T) {
 	}
 }
 
+// No member reports the new version while all are down, but their data needs it.
+func TestRemovingTheVersionAfterThePointOfNoReturnDowngradesNothing(t *testing.T) {
+	w := newWorld(t, 1)
+	runningVersion("3.6.16")(w)
+	crashAfterUpgrade("3.7.3", "")(w)
+	w.runFor(time.Minute)
+	w.kubelet.crashingVersion = ""
+	w.waitFor("the upgrade has ended", func() bool { return isSettledAt("3.7.3")(w) })
+}
+
 func TestVersionThatIsKnownToCrashReachesNoMember(t *testing.T) {
 	w := newWorld(t, 1)
 	runningVersion("3.5.35")(w)
