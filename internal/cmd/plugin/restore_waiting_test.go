@@ -38,3 +38,17 @@ func TestRestoreGivesAWaitingClusterItsSnapshot(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreOfABackupNamesTheVolumesThatAClusterWaitsBeside(t *testing.T) {
+	for _, args := range []string{"restore old --from now", "restore old --from now --apply"} {
+		c := &v1alpha2.EtcdCluster{Namespace: "default", Name: "old", UID: "2"}
+		c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: "VolumesRetained"}}
+		c.Status.WantedVersion = "3.7.4"
+		env := restoreEnv(nil)
+		env.objects = append(env.objects, c, retainedPVC("a", "old", "1"), retainedPVC("own", "old", "2"))
+		out, err := env.run(t, strings.Fields(args)...)
+		if err != nil || !strings.Contains(out, "newer data on a,") || strings.Contains(out, "a, own") {
+			t.Errorf("%s: %v\n%s", args, err, out)
+		}
+	}
+}

@@ -42,7 +42,7 @@ func RetainedVolumeNames(ctx context.Context, from client.Reader, c *v1alpha2.Et
 		return nil, nil
 	}
 	for _, pvc := range pvcs {
-		if storage.ClusterNameOf(pvc) == c.Name {
+		if storage.ClusterNameOf(pvc) == c.Name && pvc.Labels[v1alpha2.LabelClusterUID] != string(c.UID) {
 			names = append(names, pvc.Name)
 		}
 	}

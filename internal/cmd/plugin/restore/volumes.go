@@ -178,24 +178,32 @@ func (r *restoreOptions) specForVolumes() error {
 	return nil
 }
 
-// reviewRetained asks before a new cluster starts from a backup beside the retained PVCs of its name, which may have newer data.
+// reviewRetained asks before a new cluster starts from a backup beside the retained PVCs of its name.
 func (r *restoreOptions) reviewRetained(ctx context.Context) error {
-	if r.volumes != nil {
-		return nil
-	}
-	retained, err := remote.RetainedVolumeNames(ctx, r.kube, r.cluster)
-	if len(retained) == 0 {
+	found, err := r.describeRetained(ctx, r.cluster)
+	if found == "" {
 		return err
 	}
 	if r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), &v1alpha2.EtcdCluster{}) == nil { // they are its own, and nothing is created
 		return nil
 	}
-	found := fmt.Sprintf("a deleted cluster with this name may have newer data on %s, which --from volumes restores; these PVCs stay",
-		strings.Join(retained, ", "))
 	if r.DryRun || !r.apply || r.yes {
 		r.note("%s", found)
 		return nil
 	}
 	_, _ = fmt.Fprintf(r.ErrOut, "Warning: %s.\n", found)
 	return r.Confirm(ctx, "Start from the backup anyway?")
+}
+
+// describeRetained names the PVCs that may have newer data than the backup from which c starts. It returns "" if there are none.
+func (r *restoreOptions) describeRetained(ctx context.Context, c *v1alpha2.EtcdCluster) (string, error) {
+	if r.volumes != nil {
+		return "", nil
+	}
+	retained, err := remote.RetainedVolumeNames(ctx, r.kube, c)
+	if len(retained) == 0 {
+		return "", err
+	}
+	return fmt.Sprintf("a deleted cluster with this name may have newer data on %s, which --from volumes restores; these PVCs stay",
+		strings.Join(retained, ", ")), nil
 }

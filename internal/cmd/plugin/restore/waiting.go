@@ -64,6 +64,13 @@ func (r *restoreOptions) bootstrapWaitingCluster(ctx context.Context, waiting *v
 	if err := cmp.Or(r.checkVersion(), r.checkFileFits(waiting)); err != nil {
 		return err
 	}
+	retained, err := r.describeRetained(ctx, waiting)
+	if err != nil {
+		return err
+	}
+	if retained != "" { // no question: the cluster has asked it by waiting
+		r.note("%s", retained)
+	}
 	r.noteSecrets(waiting)
 	r.noteMissingProtection(waiting, waiting.Name)
 	if !r.apply {
