@@ -7,18 +7,25 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/kubetest/firewall"
 	"github.com/cozystack/etcd-operator/internal/storage"
 )
 
 // newOrphans returns three voters after "kubectl delete --cascade=orphan", beside a new EtcdCluster with the same manifest.
 func newOrphans(t *testing.T) (x *mixed, voters []string) {
 	x = newSequence(t, zonalFirstConsumer)
+	return x, x.orphanThree()
+}
+
+func (x *mixed) orphanThree() []string {
+	t := x.t
 	x.startThree()
 	x.runTurns(50)
 	voters, old := x.stayingVoters(), x.cluster()
@@ -38,7 +45,7 @@ func newOrphans(t *testing.T) (x *mixed, voters []string) {
 	again := &v1alpha2.EtcdCluster{Namespace: namespace, Name: demo.Name, Spec: old.Spec}
 	x.must(x.store.Create(t.Context(), again))
 	x.syncCache()
-	return x, voters
+	return voters
 }
 
 // chooseVolumes does what "kubectl etcd restore --from volume/PVC,PVC --apply" does.
@@ -119,6 +126,33 @@ func TestOrphansServeWhileTheNewClusterCannotStart(t *testing.T) {
 			x.awaitRestoredOrphans()
 		})
 	}
+}
+
+// The policy of the orphans does not apply to the new cluster, and a quota leaves no room for a second one.
+func TestOrphansAreNotCopiedIntoAClusterWithoutANetworkPolicy(t *testing.T) {
+	t.Parallel()
+	x := newSequence(t, zonalFirstConsumer)
+	x.enableDefaultPolicy()
+	stranger := corev1.Pod{Namespace: "elsewhere", Status: corev1.PodStatus{PodIP: "192.0.2.1"}}
+	x.eachTurn = func() {
+		var policies networkingv1.NetworkPolicyList
+		x.must(x.store.List(t.Context(), &policies))
+		for _, p := range x.kubelet.processes {
+			pod := x.podByUID(p.pod).DeepCopy()
+			pod.Status.PodIP = "192.0.2.2"
+			network := firewall.Network{Policies: policies.Items, Pods: []corev1.Pod{stranger, *pod}}
+			if pod.UID != "" && network.Allows(&stranger, pod, identity.ClientPort) {
+				t.Fatalf("a stranger reaches %s: %s", pod.Name, x.message())
+			}
+		}
+		x.runIfDue("network", demo)
+	}
+	voters := x.orphanThree()
+	x.refusePolicies()
+	x.chooseVolumes(voters...)
+	x.requireOrphansServe(3, "members cannot start without a NetworkPolicy")
+	x.validate = nil
+	x.awaitRestoredOrphans()
 }
 
 // revisionBump concerns only the first data of a cluster.

@@ -44,6 +44,7 @@ func (r *Reconciler) beginInitialRestore(ctx context.Context, s *observe.State) 
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		setDefaultsOfNewCluster(s, st)
+		r.recordDefaultPolicy(s, st) // orphaned members stop only after the policy of their successor exists
 		st.Recovery = &v1alpha2.RecoveryStatus{Request: request, Phase: v1alpha2.RecoveryChecking, StartedAt: metav1.NewTime(r.Now())}
 	})
 }
