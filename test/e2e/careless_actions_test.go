@@ -29,7 +29,7 @@ var (
 type action struct {
 	line string
 	on   []setup // it is for one of these clusters; nil means any
-	// each plays it on each cluster, because the settings matter.
+	// each plays it on each of these clusters, because the settings matter.
 	each bool
 	// refused means that the line fails on a cluster at rest. Otherwise it has to succeed there, so that no action is without effect.
 	refused bool
@@ -65,7 +65,7 @@ var kubectlActions = []action{
 	{line: "kubectl delete pods --force --grace-period=0" + ofDemo},
 	{line: "kubectl delete pvc --all", refused: true},
 	{line: "kubectl delete etcdmembers --all", refused: true},
-	{line: "kubectl delete secrets --all", each: true},
+	{line: "kubectl delete secrets --all", on: setups, each: true},
 	{line: "kubectl delete services --all"},
 	{line: "kubectl apply -f empty.yaml", on: []setup{readme}},
 	{line: "kubectl apply -f readme.yaml", on: []setup{emptySpec}},
@@ -158,30 +158,49 @@ func (t turn) String() string {
 // drawTurns deals all actions to the clusters. The seed decides the cluster, the situation and the order.
 func drawTurns(random *rand.Rand) map[setup][]turn {
 	turns := map[setup][]turn{}
-	deal := func(a action, patience float64) {
-		on := a.on
-		if on == nil {
-			on = setups
-		}
-		if !a.each {
-			on = []setup{on[random.IntN(len(on))]}
-		}
-		for _, s := range on {
-			turns[s] = append(turns[s], turn{a, situations[random.IntN(len(situations))], 8 * random.Float64(), patience})
+	var forAny []turn
+	for _, t := range shuffled(random, allTurns(random)) {
+		switch {
+		case t.each:
+			for _, s := range t.on {
+				turns[s] = append(turns[s], t)
+			}
+		case t.on != nil:
+			s := t.on[random.IntN(len(t.on))]
+			turns[s] = append(turns[s], t)
+		default:
+			forAny = append(forAny, t)
 		}
 	}
-	for _, a := range slices.Concat(kubectlActions, helmActions, pluginActions) {
-		deal(a, ordinaryPatience)
-		if a.typo != "" {
-			deal(action{line: a.typo, on: a.on, anyResult: true}, ordinaryPatience)
-			a.anyResult = true
-			deal(a, 0.1+random.Float64())
-		}
+	for _, t := range forAny { // the cluster with the most turns decides how long the suite takes
+		s := slices.MinFunc(setups, func(a, b setup) int { return len(turns[a]) - len(turns[b]) })
+		turns[s] = append(turns[s], t)
 	}
 	for _, s := range setups {
-		random.Shuffle(len(turns[s]), func(i, j int) { turns[s][i], turns[s][j] = turns[s][j], turns[s][i] })
+		for i := range shuffled(random, turns[s]) {
+			turns[s][i].situation = situations[random.IntN(len(situations))]
+			turns[s][i].delay = 8 * random.Float64()
+		}
 		limitRepairs(turns[s])
 	}
+	return turns
+}
+
+// allTurns returns a turn for each action, and for its variants.
+func allTurns(random *rand.Rand) (all []turn) {
+	for _, a := range slices.Concat(kubectlActions, helmActions, pluginActions) {
+		all = append(all, turn{action: a, patience: ordinaryPatience})
+		if a.typo != "" {
+			all = append(all, turn{line: a.typo, on: a.on, anyResult: true, patience: ordinaryPatience})
+			a.anyResult = true
+			all = append(all, turn{action: a, patience: 0.1 + random.Float64()})
+		}
+	}
+	return all
+}
+
+func shuffled(random *rand.Rand, turns []turn) []turn {
+	random.Shuffle(len(turns), func(i, j int) { turns[i], turns[j] = turns[j], turns[i] })
 	return turns
 }
 

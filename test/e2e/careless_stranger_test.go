@@ -33,15 +33,16 @@ func (c *cluster) watchForStrangers() {
 		})
 	}
 	var reported sync.Map
+	cached := testbed.Cached(c.t, c.namespace)
 	c.repeat(300*time.Millisecond, func(ctx context.Context) {
 		var pods corev1.PodList
-		if testbed.List(ctx, &pods, client.InNamespace(c.namespace)) != nil {
+		if cached.List(ctx, &pods) != nil {
 			return
 		}
 		for i := range pods.Items {
 			p := &pods.Items[i]
 			isRunning := p.Status.PodIP != "" && p.Status.Phase == corev1.PodRunning
-			if !isRunning || !admitsStranger(ctx, p) || !c.servesAnyone(ctx, p) || !admitsStranger(ctx, p) {
+			if !isRunning || !admitsStranger(ctx, cached, p) || !c.servesAnyone(ctx, p) || !admitsStranger(ctx, testbed, p) {
 				continue
 			}
 			if _, again := reported.LoadOrStore(p.UID, true); !again {
@@ -51,9 +52,9 @@ func (c *cluster) watchForStrangers() {
 	})
 }
 
-func admitsStranger(ctx context.Context, p *corev1.Pod) bool {
+func admitsStranger(ctx context.Context, from client.Reader, p *corev1.Pod) bool {
 	var policies networkingv1.NetworkPolicyList
-	if testbed.List(ctx, &policies, client.InNamespace(p.Namespace)) != nil {
+	if from.List(ctx, &policies, client.InNamespace(p.Namespace)) != nil {
 		return false
 	}
 	return firewall.Network{Policies: policies.Items, Pods: []corev1.Pod{stranger, *p}}.Allows(&stranger, p, identity.ClientPort)

@@ -15,7 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -27,7 +29,8 @@ type Bed struct {
 	kubeconfig string
 	home       string // the testbed's folder with programs, logs and volumes
 
-	pods corev1client.PodsGetter
+	config *rest.Config
+	pods   corev1client.PodsGetter
 	SecretValues
 
 	mu      sync.Mutex
@@ -49,6 +52,7 @@ func Connect() (*Bed, error) {
 		return nil, fmt.Errorf("read kubeconfig (is the testbed up?): %w", err)
 	}
 	cfg.QPS, cfg.Burst = 200, 400 // many tests poll at the same time
+	b.config = cfg
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha2.AddToScheme, cmv1.AddToScheme} {
 		if err := add(scheme); err != nil {
@@ -66,6 +70,18 @@ func Connect() (*Bed, error) {
 
 // Kubeconfig returns the path of the kubeconfig in use.
 func (b *Bed) Kubeconfig() string { return b.kubeconfig }
+
+// Cached returns a reader that watches a namespace until the test ends. Frequent reads from it do not load the API server.
+func (b *Bed) Cached(t testing.TB, namespace string) client.Reader {
+	t.Helper()
+	informers, err := cache.New(b.config, cache.Options{Scheme: b.Scheme(), DefaultNamespaces: map[string]cache.Config{namespace: {}}})
+	if err != nil {
+		t.Fatalf("create a cache: %v", err)
+	}
+	go func() { _ = informers.Start(t.Context()) }() // it fails only if it runs already
+	informers.WaitForCacheSync(t.Context())
+	return informers
+}
 
 // findRepository returns the current folder or its closest parent that has a go.mod.
 func findRepository() (string, error) {
