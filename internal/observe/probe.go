@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/memberpod"
+	"github.com/cozystack/etcd-operator/internal/plan/model"
 )
 
 // How long a member may take to respond. A member that is still starting accepts connections before it can respond, and
@@ -97,12 +98,18 @@ func (o *Observer) queryEach(ctx context.Context, s *State, members []*Member) {
 		}
 		wg.Go(func() {
 			m.Probe = s.dropForeignResponse(m, o.queryMember(ctx, s, m))
-			if m.Probe.Err != nil && m.Probe.Status == nil && o.rejectsOperatorCertificate(ctx, s, m) {
+			isSilent := m.Probe.Err != nil && m.Probe.Status == nil
+			if isSilent && !isOutOfReach(m.Object) && o.rejectsOperatorCertificate(ctx, s, m) {
 				m.Probe.Err = fmt.Errorf("%w: %w", errOperatorDistrusted, m.Probe.Err)
 			}
 		})
 	}
 	wg.Wait()
+}
+
+// isOutOfReach reports whether the node of m is down. That explains its silence better than a certificate that it would reject.
+func isOutOfReach(m *v1alpha2.EtcdMember) bool {
+	return m.Status.Failure != nil && model.IsOutOfReach(m.Status.Failure.Reason)
 }
 
 // errForeignEtcd means that another etcd responds at the address of a member.

@@ -2,13 +2,16 @@ package simulation
 
 import (
 	"fmt"
+	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // A user deletes the CA of the peers, and some turns later the certificate of a member. The new certificate is from a new CA, which the
@@ -142,4 +145,90 @@ func TestLostMemberIsReplacedAlthoughTheCAWentWithPeerTLS(t *testing.T) {
 	x.expectWithin(repairBound, "TLS is off among three members", func() bool {
 		return x.ready() && x.threeServe() && x.status().TLS.Peer == nil
 	})
+}
+
+// A member on a dead node never restarts to trust a new CA. If a second one loses its Pod, the third must not wait for that.
+func TestDeadMemberHoldsUpNoDeletedCertificate(t *testing.T) {
+	for name, stays := range map[string]func(secret, dead string) bool{
+		"no Secret stays":        func(string, string) bool { return false },
+		"the CAs stay":           func(secret, _ string) bool { return strings.HasSuffix(secret, "-ca") },
+		"the dead member's stay": strings.HasPrefix,
+	} {
+		for dead, kind := range []storageKind{zonalFirstConsumer, networkDisks, localDisks} {
+			t.Run(fmt.Sprintf("%s, %s disks", name, kind), func(t *testing.T) {
+				t.Parallel()
+				x := newSequence(t, kind)
+				x.allowTLS()
+				x.startThree(autoTLS)
+				x.waitFor("all members use TLS", x.readyWithTLS)
+				voters := x.stayingVoters()
+				node := x.podOf(voters[dead]).Spec.NodeName
+				x.powerOff(node)
+				if kind == localDisks { // its next Pod gets a certificate, and never presents it
+					x.destroyNodes(node)
+					x.runFor(2 * podQuarantine)
+				}
+				for _, secret := range stored[*corev1.Secret](x.world) {
+					if !stays(secret.Name, voters[dead]) {
+						x.user.deleteSecret(secret.Name)
+					}
+				}
+				for range 20 * dead {
+					x.turn()
+					if x.countServing() < 2 {
+						t.Fatalf("the operator has stopped one of the last two members: %s", x.summary())
+					}
+				}
+				x.deletePod(voters[(dead+1)%3])
+				x.runTurns(20)
+				twoServe := func() bool { return x.countServing() == 2 }
+				if _, ok := x.within(3*time.Minute, twoServe); !ok && strings.Contains(x.message(), "--replicas=0") {
+					x.followPauseAdvice() // the second member has restarted with the old CAs
+				}
+				x.expectWithin(time.Minute, "two members serve", twoServe)
+				x.writer.verify(x.world)
+			})
+		}
+	}
+}
+
+// The operator needs a restart to get access, and the dead member leaves no room for one.
+func TestAdviceRegainsAccessBesideADeadNode(t *testing.T) {
+	for _, kind := range []storageKind{networkDisks, localDisks} {
+		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
+			x := newSequence(t, kind)
+			x.allowTLS()
+			x.startThree(autoTLS)
+			x.waitFor("all members use TLS", x.readyWithTLS)
+			node := x.podOf(x.follower()).Spec.NodeName
+			x.powerOff(node)
+			for _, secret := range stored[*corev1.Secret](x.world) {
+				x.user.deleteSecret(secret.Name)
+			}
+			awaitAdvice := func(advice string) {
+				x.expectWithin(repairBound, advice, func() bool { return strings.Contains(x.message(), advice) })
+				if n := x.countServing(); n != 2 {
+					t.Fatalf("%d members serve before the user acts", n)
+				}
+			}
+			awaitAdvice("delete that Node")
+			x.destroyNodes(node)
+			x.addNode("node-d", "zone-d")
+			if kind == localDisks {
+				awaitAdvice("--replicas=0")
+				x.followPauseAdvice()
+				x.expectWithin(time.Minute, "two members serve", func() bool { return x.countServing() >= 2 })
+			}
+			x.expectWithin(repairBound, "three members serve", func() bool { return x.readyWithTLS() && x.threeServe() })
+			x.writer.verify(x.world)
+		})
+	}
+}
+
+func (x *mixed) followPauseAdvice() {
+	x.t.Helper()
+	x.scale(0)
+	x.expectWithin(time.Minute, "the cluster is paused", func() bool { return x.reason() == reasons.Paused })
+	x.scale(3)
 }

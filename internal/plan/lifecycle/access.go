@@ -29,15 +29,27 @@ func ReportAccessDenied(c model.Cluster) (model.Decision, bool) {
 // adviseOutage explains how to break a deadlock: the operator needs a restart to get access, but a lost voter blocks the restart, and
 // replacing that voter needs access.
 func adviseOutage(c model.Cluster) string {
-	lost := c.MembersThat(func(m model.Member) bool { return model.IsVoter(m) && m.Lost && !model.IsServing(m) })
+	lost := c.MembersThat(func(m model.Member) bool {
+		isGone := m.Lost || model.IsOnUnreachableNode(m) // without access, no leader can confirm the loss of a node
+		return model.IsVoter(m) && isGone && !model.IsServing(m)
+	})
 	isHeld := func(m model.Member) bool {
 		return m.DistrustsOperator() && model.NeedsRestart(m) && safety.RestartQuorumObstacle(c, m) != ""
 	}
 	if len(lost) == 0 || c.Count(isHeld) == 0 {
 		return ""
 	}
+	advice := advisePause(c)
+	if i := slices.IndexFunc(lost, awaitsItsNode); i >= 0 {
+		advice = "bring back the node of " + lost[i].Name + ", or delete that Node if it is off"
+	}
 	return fmt.Sprintf("; with %s down, restarting a member with the new CA would lose the quorum: %s%s",
-		model.MemberNames(lost), advisePause(c), model.MemberProblems(lost))
+		model.MemberNames(lost), advice, model.MemberProblems(lost))
+}
+
+// awaitsItsNode reports whether m can move to another node, or has a Pod on a dead one. A pause would wait for that Pod without end.
+func awaitsItsNode(m model.Member) bool {
+	return m.LossReason == reasons.NodeDown || (m.LossReason == reasons.NodeLost && !m.Down)
 }
 
 // advisePause says how to restart all members at once. A Pod with a terminating PVC blocks a pause, because its data is deleted when it

@@ -294,8 +294,16 @@ func (t Plane) canReplaceLost(m Member, l Leaf) bool {
 func (t Plane) cannotWait(m Member) bool {
 	bundle := t.nextBundle()
 	return !m.Has.Leaf.exists() || (t.Peers && !m.Memory && !slices.ContainsFunc(t.Members, func(o Member) bool {
-		return o.InUse && !o.Has.Bundle.equal(bundle) && !o.SecretLost
+		return o.InUse && !o.Has.Bundle.equal(bundle) && !o.SecretLost && t.mayHoldUp(o, m)
 	}))
+}
+
+// mayHoldUp reports whether the certificate of m may wait for another member. A member that does not respond may be dead. It must not hold
+// up the restarts that reconnect a running one.
+func (t Plane) mayHoldUp(other, m Member) bool {
+	isCutOff := func(o Member) bool { return o.Responds && t.isRejectedAfterRestart(o) }
+	isUrgent := m.SecretLost && slices.ContainsFunc(t.Members, isCutOff)
+	return other.Name != m.Name && (other.Responds || !isUrgent)
 }
 
 // chooseClientOffer returns the index of the best offer that c may get now, -1 if there is none. A client with an invalid certificate,
@@ -353,7 +361,7 @@ func (t Plane) leavesToGive() (give []GivenLeaf) {
 	slices.SortStableFunc(next, func(a, b Member) int { return boolRank(!a.Responds) - boolRank(!b.Responds) })
 	others := t.awaitedMembers()
 	for _, m := range next {
-		waited := slices.ContainsFunc(others, func(o Member) bool { return o.Name != m.Name })
+		waited := slices.ContainsFunc(others, func(o Member) bool { return t.mayHoldUp(o, m) })
 		if !waited || t.isUrgent(m.Given.Leaf) {
 			return append(give, GivenLeaf{m.Name, t.chooseOffer(m)})
 		}

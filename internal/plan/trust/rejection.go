@@ -35,7 +35,7 @@ func (t Plane) decideUrgentRestarts(d *Decision) {
 		return
 	}
 	d.RestartTogether = t.lacksMutualTrust()
-	d.Reconnect = !d.RestartTogether && t.rejectsRestartedMember()
+	d.Reconnect = !d.RestartTogether && slices.ContainsFunc(t.Members, t.isRejectedAfterRestart)
 	if d.RestartTogether || d.Reconnect {
 		d.Publish = nil
 		d.Restart = outdated
@@ -49,18 +49,13 @@ func (t Plane) lacksMutualTrust() bool {
 	return t.Peers && !t.Connected && len(running) >= need && !t.canFormQuorum(nil, running, need)
 }
 
-// rejectsRestartedMember reports whether a member rejects the certificate of another one until it gets the new CA bundle with a restart.
+// isRejectedAfterRestart reports whether another member rejects the certificate of m until it gets the new CA bundle with a restart.
 // That happens only after certificates have expired, or were deleted together with their CA.
-func (t Plane) rejectsRestartedMember() bool {
-	bundle := t.nextBundle()
-	return t.Peers && slices.ContainsFunc(t.Members, func(m Member) bool {
-		return m.InUse && len(m.Has.Bundle) > 0 && slices.ContainsFunc(t.Members, func(o Member) bool {
-			l := o.Given.Leaf
-			hasRestarted := o.InUse && o.Name != m.Name && o.Has.Bundle.equal(bundle)
-			needsNewBundle := t.isValid(l) && bundle.accepts(l) && !m.Has.Bundle.accepts(l)
-			return hasRestarted && needsNewBundle
-		})
-	})
+func (t Plane) isRejectedAfterRestart(m Member) bool {
+	bundle, l := t.nextBundle(), m.Given.Leaf
+	hasRestarted := m.InUse && m.Has.Bundle.equal(bundle)
+	rejects := func(o Member) bool { return o.InUse && len(o.Has.Bundle) > 0 && !o.Has.Bundle.accepts(l) }
+	return t.Peers && hasRestarted && t.isValid(l) && bundle.accepts(l) && slices.ContainsFunc(t.Members, rejects)
 }
 
 // canFormQuorum reports whether some of the candidates can extend group to size members that all accept each other.

@@ -93,7 +93,7 @@ func (t Plane) explainRotation(d *Decision) {
 	d.Reason = reasons.TrustingBothCAs
 	fresh, left := t.newCAs()
 	switch {
-	case t.hasMemoryMember() && t.rejectsRestartedMember():
+	case t.hasMemoryMember() && slices.ContainsFunc(t.Members, t.isRejectedAfterRestart):
 		d.Message = "in-memory members cannot restart to trust the new CA, and they reject new members: restore the Secret of the previous " +
 			"CA, or restore a snapshot as a new cluster"
 	case d.changesBundle():
