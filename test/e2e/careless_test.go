@@ -183,7 +183,8 @@ func (u *carelessUser) followAdviceUntilServed(turn turn) {
 		if err == nil {
 			served = time.Now()
 		}
-		needsHelp := err != nil || strings.HasPrefix(says, "False")
+		isTypo := strings.Contains(says, "to retry, change the spec") // restoreSpec does that
+		needsHelp := err != nil || (strings.HasPrefix(says, "False") && !isTypo)
 		switch command := u.firstCommandIn(says); {
 		case isAtRest && needsHelp && command != "" && !followed[command]:
 			followed[command] = true
