@@ -119,9 +119,9 @@ func (u *carelessUser) act(n int, turn turn, lock sync.Locker) {
 	u.awaitReady(3)
 	u.t.Logf("turn %d, %s", n, turn)
 	end := u.begin(turn)
-	defer end()
 	u.writeFile("action", turn.line)
 	out, err := u.tryLine(fmt.Sprintf("N=%d timeout --signal=INT %f bash action", n, turn.patience))
+	end()
 	u.t.Logf("%s(%v)", out, err)
 	if turn.situation == atRest && !turn.anyResult {
 		u.Expect(err != nil).To(gomega.Equal(turn.refused), "%s has failed", turn)
