@@ -293,9 +293,12 @@ func (t Plane) canReplaceLost(m Member, l Leaf) bool {
 // member never goes first: the others would reject its certificate, and no restart could fix that.
 func (t Plane) cannotWait(m Member) bool {
 	bundle := t.nextBundle()
-	return !m.Has.Leaf.exists() || (t.Peers && !m.Memory && !slices.ContainsFunc(t.Members, func(o Member) bool {
-		return o.InUse && !o.Has.Bundle.equal(bundle) && !o.SecretLost && t.mayHoldUp(o, m)
-	}))
+	goesFirst := func(o Member) bool {
+		hasToRestart := o.InUse && !o.Has.Bundle.equal(bundle)
+		isNotBackYet := !o.Responds && !o.Spare && m.Has.Bundle.accepts(o.Given.Leaf) // until it is, the quorum may need m
+		return !o.SecretLost && (hasToRestart || isNotBackYet) && t.mayHoldUp(o, m)
+	}
+	return !m.Has.Leaf.exists() || (t.Peers && !m.Memory && !slices.ContainsFunc(t.Members, goesFirst))
 }
 
 // mayHoldUp reports whether the certificate of m may wait for another member. A member that does not respond may be dead. It must not hold
