@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/intent"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/memberpod"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
@@ -131,6 +132,7 @@ func (p *plane) buildTrustMember(m *member) trust.Member {
 	}
 	if p.hasNoHandshakes(m) {
 		t.Has.Leaf = t.Given.Leaf
+		t.Responds = kube.IsReady(m.pod)
 	}
 	t.SecretLost = p.hasLostSecret(m)
 	p.offers[m.name] = offers

@@ -57,7 +57,7 @@ type Credentials struct {
 type Member struct {
 	Name     string
 	InUse    bool // its Pod takes part in this plane: it runs, or may start again, with the bundle that it has
-	Responds bool // a handshake with it succeeded in this reconcile
+	Responds bool // a handshake with it succeeded in this reconcile. If it listens without TLS, its Pod is ready
 	Spare    bool // it has no vote, and nothing waits for it while it is unreachable
 	Memory   bool // its data is in memory, so it is replaced instead of restarted
 	// Successor means that a recovery bootstraps the new cluster from it. It never connects to the current members, so they need not accept
