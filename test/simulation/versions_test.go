@@ -265,11 +265,14 @@ func TestRemovingAVersionThatNoMemberRunsCancelsIt(t *testing.T) {
 }
 
 // No member reports the new version while all are down, but their data needs it.
-func TestRemovingTheVersionAfterThePointOfNoReturnDowngradesNothing(t *testing.T) {
+func TestRemovingTheVersionAfterThePointOfNoReturnCancelsNothing(t *testing.T) {
 	w := newWorld(t, 1)
 	runningVersion("3.6.16")(w)
 	crashAfterUpgrade("3.7.3", "")(w)
 	w.runFor(time.Minute)
+	if wanted := w.cluster().Status.WantedVersion; wanted != "3.7.3" {
+		t.Errorf("the cluster wants etcd %s, which cannot read its data", wanted)
+	}
 	w.kubelet.crashingVersion = ""
 	w.waitFor("the upgrade has ended", func() bool { return isSettledAt("3.7.3")(w) })
 }
