@@ -57,7 +57,7 @@ type Credentials struct {
 type Member struct {
 	Name     string
 	InUse    bool // its Pod takes part in this plane: it runs, or may start again, with the bundle that it has
-	Responds bool // a handshake with it succeeded in this reconcile. If it listens without TLS, its Pod is ready
+	Responds bool // a handshake with it succeeded in this reconcile. Where none is possible, a ready Pod counts
 	Spare    bool // it has no vote, and nothing waits for it while it is unreachable
 	Memory   bool // its data is in memory, so it is replaced instead of restarted
 	// Successor means that a recovery bootstraps the new cluster from it. It never connects to the current members, so they need not accept
@@ -289,16 +289,17 @@ func (t Plane) canReplaceLost(m Member, l Leaf) bool {
 }
 
 // cannotWait reports whether m gains nothing by waiting for a certificate that all others accept. Either m presents no certificate at all,
-// or all members that have to restart have lost their certificates too, so that one of them has to go first. An in-memory
-// member never goes first: the others would reject its certificate, and no restart could fix that.
+// or all members that have to restart have lost their certificates too, so that one of them has to go first. None does
+// while a voter with an accepted certificate is not back. An in-memory member never goes first: the others would reject its certificate,
+// and no restart could fix that.
 func (t Plane) cannotWait(m Member) bool {
 	bundle := t.nextBundle()
-	goesFirst := func(o Member) bool {
+	isWorthWaitingFor := func(o Member) bool {
 		hasToRestart := o.InUse && !o.Has.Bundle.equal(bundle)
 		isNotBackYet := !o.Responds && !o.Spare && m.Has.Bundle.accepts(o.Given.Leaf) // until it is, the quorum may need m
 		return !o.SecretLost && (hasToRestart || isNotBackYet) && t.mayHoldUp(o, m)
 	}
-	return !m.Has.Leaf.exists() || (t.Peers && !m.Memory && !slices.ContainsFunc(t.Members, goesFirst))
+	return !m.Has.Leaf.exists() || (t.Peers && !m.Memory && !slices.ContainsFunc(t.Members, isWorthWaitingFor))
 }
 
 // mayHoldUp reports whether the certificate of m may wait for another member. A member that does not respond may be dead. It must not hold
