@@ -3,7 +3,7 @@ module github.com/cozystack/etcd-operator/test/gitops
 go 1.27.0
 
 require (
-	github.com/fluxcd/cli-utils v1.5.0
+	github.com/fluxcd/cli-utils v1.5.1
 	github.com/fluxcd/pkg/ssa v0.87.0
 	github.com/onsi/gomega v1.47.9
 	github.com/yuin/gopher-lua v1.1.2
