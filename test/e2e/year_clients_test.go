@@ -168,6 +168,19 @@ type apiClients struct {
 	requests int
 	failures int
 	causes   map[string]int // of the failures since logFailures
+
+	nodeDiedAt     time.Time
+	sentToDeadNode int // of the failures
+}
+
+// deadNodeLimit is how long kube-apiserver may keep a connection to a dead node: its fixed keepalive timeout of 10 s, and some slack. No
+// operator can shorten that. The Service decides by chance whether the connection for ConfigMaps leads to that node.
+const deadNodeLimit = 15 * time.Second
+
+func (a *apiClients) noteDeathOfNode() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.nodeDiedAt = time.Now()
 }
 
 func (c *cluster) startAPIClients() *apiClients {
@@ -215,6 +228,9 @@ func (a *apiClients) send(request *rest.Request) bool {
 	a.requests++
 	if err != nil {
 		a.failures++
+		if time.Since(a.nodeDiedAt) < deadNodeLimit && strings.Contains(err.Error(), "error reading from server") {
+			a.sentToDeadNode++
+		}
 		a.causes[fmt.Sprintf("%s %.100s", time.Now().Format(time.TimeOnly), err)]++
 	}
 	return err == nil
@@ -228,8 +244,8 @@ func (a *apiClients) logFailures() {
 		a.t.Logf("API server: %d times at %s", a.causes[cause], cause)
 	}
 	clear(a.causes)
-	a.t.Logf("API server: %d of %d requests have failed so far; %.3f %% have succeeded", a.failures, a.requests,
-		100-100*float64(a.failures)/float64(a.requests))
+	a.t.Logf("API server: %d of %d requests have failed so far, %d of them on a connection to the dead node; %.3f %% have succeeded",
+		a.failures, a.requests, a.sentToDeadNode, 100-100*float64(a.failures)/float64(a.requests))
 }
 
 // awaitInformersAtEnd creates an object of each kind, and waits until the informers have it, and all acknowledged ConfigMaps.

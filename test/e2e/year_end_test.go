@@ -181,7 +181,8 @@ func (y *year) stopClientsAndVerify() {
 	y.api.stop()
 	y.api.awaitInformersAtEnd()
 	y.api.logFailures()
-	y.api.Expect(y.api.failures*1000).To(gomega.BeNumerically("<=", y.api.requests), "less than 99.9 % of the requests have succeeded")
+	avoidable := y.api.failures - y.api.sentToDeadNode
+	y.api.Expect(avoidable*1000).To(gomega.BeNumerically("<=", y.api.requests), "less than 99.9 % of the requests have succeeded")
 	y.api.server.Kill()
 	for _, c := range y.clusters {
 		c.stopAndVerify(c.load)

@@ -211,6 +211,7 @@ func (y *year) loseNode() {
 		victims = append(victims, c.memberOn(node))
 	}
 	awaitNewNode := killNode(y.t, node)
+	y.api.noteDeathOfNode()
 	for i, c := range y.clusters {
 		(&busyCluster{cluster: c.cluster}).awaitReplaced(victims[i], v1alpha2.FailureNodeLost)
 		c.awaitReady(3)
