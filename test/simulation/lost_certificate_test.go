@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/identity"
 	"github.com/cozystack/etcd-operator/internal/reasons"
+	"github.com/cozystack/etcd-operator/test/features"
 )
 
 // A user deletes the CA of the peers, and some turns later the certificate of a member. The new certificate is from a new CA, which the
@@ -231,4 +232,29 @@ func (x *mixed) followPauseAdvice() {
 	x.scale(0)
 	x.expectWithin(time.Minute, "the cluster is paused", func() bool { return x.reason() == reasons.Paused })
 	x.scale(3)
+}
+
+func TestClustersOfOtherShapesOutliveAllTheirSecrets(t *testing.T) {
+	for name, begin := range map[string]func(*randomHistory){
+		"five members": func(r *randomHistory) { r.create(5, ""); r.turnOn(r.set); r.awaitSpec() },
+		"a spare":      func(r *randomHistory) { r.create(3, ""); r.turnOn(r.set); r.awaitSpec(); r.addSpare() },
+		"a standby":    func(r *randomHistory) { r.createStandby(3) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newRandomHistory(t, 1, features.Set{features.TLS})
+			begin(r)
+			for _, secret := range stored[*corev1.Secret](r.world) {
+				if secret.Labels[v1alpha2.LabelCluster] != "" {
+					r.user.deleteSecret(secret.Name)
+				}
+			}
+			r.within(time.Minute, never)
+			if r.cluster().Spec.Standby {
+				r.promote()
+			}
+			r.awaitSpec()
+			r.writer.verify(r.world)
+		})
+	}
 }
