@@ -226,11 +226,11 @@ func indexFields(t reflect.Type) map[string][]int {
 	return indexes
 }
 
-// applyTLS does not open a member to plaintext clients before the NetworkPolicy exists.
+// applyTLS does not open a member to plaintext clients before something else protects the data.
 func applyTLS(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
-	isClosed := m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS && !m.Spec.TLS.ClientPlaintext
+	isClosed := RequiresCertificates(m)
 	m.Spec.TLS = memberTLS(c, m.Name)
-	if isClosed && m.Spec.TLS != nil && AwaitsIsolation(c) {
+	if isClosed && m.Spec.TLS != nil && KeepsCertificates(c) {
 		m.Spec.TLS.ClientPlaintext = false
 	}
 }

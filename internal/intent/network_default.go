@@ -38,11 +38,11 @@ func AwaitedPolicy(c *v1alpha2.EtcdCluster) *metav1.Condition {
 // may not exist yet. It is also true for a moment after every change of the spec, so it must never close what is open already.
 func AwaitsIsolation(c *v1alpha2.EtcdCluster) bool {
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady)
-	return LacksPolicy(c) || (NeedsIsolation(c) && ready.ObservedGeneration != c.Generation)
+	return lacksPolicy(c) || (NeedsIsolation(c) && ready.ObservedGeneration != c.Generation)
 }
 
-// LacksPolicy reports whether c needs a NetworkPolicy, and none is recorded.
-func LacksPolicy(c *v1alpha2.EtcdCluster) bool {
+// lacksPolicy reports whether c needs a NetworkPolicy, and none is recorded.
+func lacksPolicy(c *v1alpha2.EtcdCluster) bool {
 	isUnknown := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady) == nil
 	return NeedsIsolation(c) && (isUnknown || AwaitedPolicy(c) != nil)
 }

@@ -35,6 +35,11 @@ func AsksForNoClientCertificate(pod *corev1.Pod) bool {
 	return flagOf(pod, ListenForClientsFlag) != "" && flagOf(pod, "--trusted-ca-file=") == ""
 }
 
+// AdmitsWithoutCertificate reports whether a client without a certificate can connect to etcd in this Pod, with or without TLS.
+func AdmitsWithoutCertificate(pod *corev1.Pod) bool {
+	return pod != nil && (AcceptsPlainClients(pod) || AsksForNoClientCertificate(pod))
+}
+
 // AcceptsAnyPeer reports whether etcd in this Pod accepts unauthenticated peer connections.
 func AcceptsAnyPeer(pod *corev1.Pod) bool {
 	return strings.HasPrefix(flagOf(pod, ListenPeersFlag), "http:") || IsSelfSigned(pod)

@@ -168,6 +168,13 @@ func (s *State) HasPlainClients() bool {
 	return slices.ContainsFunc(s.Members, func(m *Member) bool { return !servesTLS(m.Object) || !servesTLS(asRunning(m)) })
 }
 
+// AllRequireCertificates reports whether every member rejects clients without a certificate, now and after its next start.
+func (s *State) AllRequireCertificates() bool {
+	return !slices.ContainsFunc(s.Members, func(m *Member) bool {
+		return !intent.RequiresCertificates(m.Object) || memberpod.AdmitsWithoutCertificate(m.Pod)
+	})
+}
+
 // tlsProblem returns the message of the condition TLSReady if it reports a problem that a user has to fix, or an empty string.
 func (s *State) tlsProblem() string {
 	c := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionTLSReady)

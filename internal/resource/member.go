@@ -70,7 +70,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	m.Spec.SpreadWithNodeAffinity = c.Status.SpreadWithNodeAffinity
 	m.OwnerReferences = identity.ClusterOwner(c)
 	intent.ApplyFields(c, m, intent.AllFields)
-	if tls := m.Spec.TLS; tls != nil && tls.ClientMTLS && intent.LacksPolicy(c) { // like the others, it opens once the policy exists
+	if tls := m.Spec.TLS; tls != nil && tls.ClientMTLS && intent.RefusesPlaintextAtFirst(c) {
 		tls.ClientPlaintext = false
 	}
 	if in.ReusableVolume != nil {

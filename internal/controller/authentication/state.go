@@ -41,6 +41,7 @@ func (r *Reconciler) readState(ctx context.Context, observed *observe.State, all
 		Name: c.Name, Namespace: c.Namespace, UID: string(c.UID), LacksPolicy: intent.AwaitsIsolation(c),
 		AllHealthy: allHealthy, PlainClients: observed.HasPlainClients(), Forming: c.Status.ClusterID == "",
 		Restored: intent.IsRestored(c) || hasRestoredMember(observed) || intent.HasJoined(c), WasOn: c.Status.AuthEnabled,
+		LacksMutualTLS: intent.ReliesOnCertificates(c) && !observed.AllRequireCertificates(),
 	}}
 	if p := c.Status.Promotion; p != nil {
 		s.auth.Promoted = true

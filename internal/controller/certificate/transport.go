@@ -23,8 +23,8 @@ func (p *plane) transportState() trust.Transport {
 	t := trust.Transport{
 		Peers: p.kind == identity.PeerPlane, Wanted: p.enabled, Mutual: p.mutual, UsesPasswords: usesPasswords(p.cluster),
 		TrustPublished: p.decided && p.isBundlePublished(), OperatorAccepted: p.isOperatorAccepted(),
-		Now: trust.Stage(intent.StageOf(p.cluster, p.kind)), LacksPassword: p.lacksPassword(), LacksPolicy: intent.AwaitsIsolation(p.cluster),
-		Restoring: intent.IsFirstBootstrap(p.cluster) && intent.IsRestored(p.cluster),
+		Now: trust.Stage(intent.StageOf(p.cluster, p.kind)), LacksPassword: p.lacksPassword(),
+		Restoring: intent.IsFirstBootstrap(p.cluster) && intent.IsRestored(p.cluster), LacksProtection: intent.KeepsCertificates(p.cluster),
 	}
 	if p.isPreparingAdoption() && t.Now != trust.StageSelfSigned {
 		t.Now = trust.StagePlain // the stored status may have a stage although the members have no certificates
@@ -172,6 +172,8 @@ func (p *plane) remainingStages(stage, final v1alpha2.TLSStage) string {
 		return "; client certificates stay required until the operator has a root password: set spec.auth.rootCredentialsSecretRef"
 	case stage == v1alpha2.TLSMutual && intent.AwaitsIsolation(p.cluster):
 		return "; client certificates stay required until the NetworkPolicy exists: see the condition NetworkPolicyReady"
+	case stage == v1alpha2.TLSMutual && intent.AwaitsPasswords(p.cluster):
+		return "; client certificates stay required until authentication is on: see the condition AuthReady"
 	}
 	return fmt.Sprintf("; the final stage is %s", final)
 }

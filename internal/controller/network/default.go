@@ -73,12 +73,8 @@ func (s *state) servesAnonymousClients() bool {
 	if intent.RootLoginOf(s.cluster) != "" && s.cluster.Status.AuthEnabled {
 		return false
 	}
-	startsOpen := func(m v1alpha2.EtcdMember) bool {
-		return m.Spec.TLS == nil || !m.Spec.TLS.ClientMTLS || m.Spec.TLS.ClientPlaintext
-	}
-	runsOpen := func(pod corev1.Pod) bool {
-		return memberpod.AcceptsPlainClients(&pod) || memberpod.AsksForNoClientCertificate(&pod)
-	}
+	startsOpen := func(m v1alpha2.EtcdMember) bool { return !intent.RequiresCertificates(&m) }
+	runsOpen := func(pod corev1.Pod) bool { return memberpod.AdmitsWithoutCertificate(&pod) }
 	return intent.StageOf(s.cluster, identity.ClientPlane) != v1alpha2.TLSMutual ||
 		slices.ContainsFunc(s.members, startsOpen) || slices.ContainsFunc(s.pods, runsOpen)
 }

@@ -21,6 +21,7 @@ type State struct {
 	AllHealthy       bool   // every member exists and is healthy
 	PlainClients     bool   // at least one member serves clients without TLS: no password is sent until that changes
 	LacksPolicy      bool   // without authentication, only a NetworkPolicy would protect the data, and it does not exist yet
+	LacksMutualTLS   bool   // without authentication, only client certificates would protect the data, and a member requires none yet
 	Forming          bool   // the cluster has not formed yet
 	Restored         bool   // the cluster was created from a snapshot
 	WasOn            bool   // authentication was on when etcd was last observed
@@ -245,6 +246,9 @@ func disableAuth(a State) (Decision, bool) {
 	case a.Observed.Enabled && a.LacksPolicy:
 		return waitFor(progress.Waiting, reasons.DisablingAuth,
 			"authentication stays on until the NetworkPolicy exists: see the condition NetworkPolicyReady")
+	case a.Observed.Enabled && a.LacksMutualTLS:
+		return waitFor(progress.Waiting, reasons.DisablingAuth,
+			"authentication stays on until all members require client certificates: see the conditions TLSReady and Ready")
 	case a.Observed.Enabled:
 		return takeStep(DisableAuth{}, reasons.DisablingAuth, "disabling authentication; declared users and roles stay")
 	default:

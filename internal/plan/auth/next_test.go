@@ -51,6 +51,8 @@ func TestNextAuth(t *testing.T) {
 		{"authentication enabled by others stays on", func(a *State) { a.Want.Enabled, a.Record.Enabled = false, false }, Nothing{},
 			progress.Ready,
 			"AsDesired", "on, but not enabled by this operator"},
+		{"authentication waits for the certificates that replace it", func(a *State) { a.Want.Enabled, a.LacksMutualTLS = false, true },
+			Nothing{}, progress.Waiting, "DisablingAuth", "until all members require client certificates"},
 		{"missing credentials are reported", func(a *State) {
 			a.Observed.Authenticated, a.Observed.Password, a.Want, a.Record = false, "", Want{}, Record{}
 		}, Nothing{}, progress.Stalled, "AuthRequiredNotConfigured", "no credentials are configured"},

@@ -28,8 +28,8 @@ type Transport struct {
 	UsesPasswords bool // clients authenticate with passwords: TLS is not removed while they do
 	// LacksPassword means that authentication is on, and the operator has only its certificate: members must keep requiring one.
 	LacksPassword bool
-	// LacksPolicy means that only a NetworkPolicy would protect the data, and it does not exist yet: members keep requiring certificates.
-	LacksPolicy bool
+	// LacksProtection means that the passwords or the NetworkPolicy that replace certificates are not in force yet.
+	LacksProtection bool
 
 	Forming          bool  // members exist, but the cluster has not formed, or they join a running one
 	Restoring        bool  // the only initial member starts from restored data
@@ -54,7 +54,7 @@ func NextStage(t Transport) Stage {
 	isFrozen := t.Forming && !securesRestore
 	wouldExposePasswords := !t.Peers && !t.Wanted && t.UsesPasswords
 	wouldLockOutOperator := t.Now == StageMutual && t.LacksPassword
-	wouldExposeData := t.Now == StageMutual && t.LacksPolicy
+	wouldExposeData := t.Now == StageMutual && t.LacksProtection
 	switch {
 	case isFrozen, wouldExposePasswords, wouldLockOutOperator, wouldExposeData:
 		return t.Now

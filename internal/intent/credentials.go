@@ -1,0 +1,32 @@
+package intent
+
+import "github.com/cozystack/etcd-operator/api/v1alpha2"
+
+// Client certificates, passwords or the default NetworkPolicy protect the data of a cluster. If the spec replaces one with another, the old
+// one stays until the new one is in force.
+
+// RequiresCertificates reports whether m rejects every client without a certificate, from its next start.
+func RequiresCertificates(m *v1alpha2.EtcdMember) bool {
+	return m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS && !m.Spec.TLS.ClientPlaintext
+}
+
+// KeepsCertificates reports whether members that require client certificates have to go on doing so, whatever the spec says.
+func KeepsCertificates(c *v1alpha2.EtcdCluster) bool { return AwaitsIsolation(c) || AwaitsPasswords(c) }
+
+// AwaitsPasswords reports whether the spec of a running cluster enables authentication, and etcd does not enforce it yet.
+func AwaitsPasswords(c *v1alpha2.EtcdCluster) bool {
+	isRunning := c.Status.ClusterID != "" && !IsJoining(c)
+	return isRunning && RootLoginOf(c) != "" && !c.Status.AuthEnabled && !c.Spec.ExposeWithoutAuthentication
+}
+
+// RefusesPlaintextAtFirst reports whether a new member has to ignore acceptPlaintext for now, as the others do. That does not apply to a
+// cluster that has started with authentication, and whose status does not say so yet.
+func RefusesPlaintextAtFirst(c *v1alpha2.EtcdCluster) bool {
+	isKeptOn := c.Status.Auth != nil && c.Status.Auth.KeptOn
+	return lacksPolicy(c) || (AwaitsPasswords(c) && !isKeptOn)
+}
+
+// ReliesOnCertificates reports whether the spec keeps anonymous clients out, and only with certificates.
+func ReliesOnCertificates(c *v1alpha2.EtcdCluster) bool {
+	return RootLoginOf(c) == "" && !AllowsAnonymousClients(c) && !c.Spec.ExposeWithoutAuthentication
+}
