@@ -61,8 +61,12 @@ func TestSweepsLeaveAProtectedClusterItsDataBackupsAndCredentials(t *testing.T) 
 	parallel(t, 1)
 	c, dir := newSweptCluster(t)
 	const columns = " -o custom-columns=NAME:.metadata.name,UID:.metadata.uid,DELETED:.metadata.deletionTimestamp"
-	inventory := func() string {
-		return c.mustSweep("get etcdclusters,etcdss,etcdsnapshots,pvc"+columns) + c.mustSweep("get secret app demo-ca"+columns)
+	inventory := func() (rows []string) {
+		tables := c.mustSweep("get etcdclusters,etcdss,etcdsnapshots,pvc"+columns) + c.mustSweep("get secret app demo-ca"+columns)
+		for row := range strings.Lines(tables) {
+			rows = append(rows, strings.Join(strings.Fields(row), " "))
+		}
+		return rows
 	}
 	before := inventory()
 	prune := "apply -f " + dir + "/other.yaml --prune -l team=shop --prune-allowlist="
@@ -77,7 +81,7 @@ func TestSweepsLeaveAProtectedClusterItsDataBackupsAndCredentials(t *testing.T) 
 	} {
 		_, err := c.sweep(command)
 		c.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("has spec.deletionProtection")), command)
-		c.Expect(inventory()).To(gomega.Equal(before), command)
+		c.Expect(inventory()).To(gomega.ContainElements(before), command) // the schedule may add its first snapshot
 	}
 	c.deleteAllAndRead()
 
