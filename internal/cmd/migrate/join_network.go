@@ -22,6 +22,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/identity"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
@@ -78,7 +79,22 @@ func (j *joiner) checkNetwork(ctx context.Context) error {
 		j.note("NetworkPolicies for the old Pods do not cover the new ones: before --finish, check who can reach Pods with the label %s",
 			labels.Set(joining.selector))
 	}
+	j.checkExposure(old, joining)
 	return j.checkClients(ctx, old, joining)
+}
+
+// checkExposure refuses a join that opens the data to other namespaces. A cluster that joins gets no default NetworkPolicy.
+func (j *joiner) checkExposure(old, joining *podGroup) {
+	spec := &j.cluster.Spec
+	if !intent.AllowsAnonymousClients(j.cluster) || spec.NetworkPolicy != nil || spec.ExposeWithoutAuthentication {
+		return
+	}
+	stranger := &podGroup{} // a Pod without labels, in a namespace of its own
+	if !stranger.reaches(old, j.old.first().port("listen-client-urls", identity.ClientPort)) && stranger.reaches(joining, identity.ClientPort) {
+		j.refuse("only NetworkPolicies protect the data, and every namespace could reach the new members: "+
+			"set spec.networkPolicy in --file, or apply a policy for Pods with the label %s in namespace %s. "+
+			"To admit everyone, set spec.exposeWithoutAuthentication in --file", labels.Set(joining.selector), joining.namespace)
+	}
 }
 
 // checkClients refuses NetworkPolicies that let a Pod in the source namespace reach the old members, but not the new ones. The Pod's

@@ -80,6 +80,27 @@ func TestHelmForgetsWhatClientsNeed(t *testing.T) {
 	}
 }
 
+func TestJoinDoesNotOpenDataThatOnlyPoliciesProtect(t *testing.T) {
+	const policy = "{metadata: {name: %s, namespace: shop}, spec: " +
+		"{podSelector: {matchLabels: {%s}}, policyTypes: [Ingress], ingress: [{from: [{podSelector: {}}]}]}}"
+	protect := func(name, label string) func(*scene) {
+		return func(s *scene) {
+			s.more = append(s.more, parsed[networkingv1.NetworkPolicy](t, fmt.Sprintf(policy, name, label)))
+		}
+	}
+	protectOld := protect("old", "app: etcd")
+	withoutPassword := func(s *scene) { s.password = "" }
+
+	w := newJoinWorld(t, protectOld, withoutPassword)
+	expectText(t, fmt.Sprint(w.run("plan"), &w.out), errObstacles.Error(), "every namespace could reach the new members")
+	for _, advised := range []func(*scene){
+		withSpec("{networkPolicy: {}}"), protect("new", v1alpha2.LabelCluster+": main"), withSpec("{exposeWithoutAuthentication: true}"),
+	} {
+		w = newJoinWorld(t, protectOld, withoutPassword, advised)
+		w.must(w.run("plan"))
+	}
+}
+
 func TestPoliciesMustNotShutClientsOut(t *testing.T) {
 	const old, fresh = "{matchLabels: {app: etcd}}", "{matchLabels: {" + v1alpha2.LabelCluster + ": main}}"
 	for _, spec := range []string{

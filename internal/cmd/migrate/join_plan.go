@@ -358,9 +358,6 @@ func (j *joiner) inheritClusterSpec(ctx context.Context) error {
 	}
 	j.note("the operator does not heal the old members during the migration")
 	j.note("schedules, snapshots and application Secrets stay with the old EtcdCluster: recreate them for the new one")
-	if intent.NeedsIsolation(old) && spec.NetworkPolicy == nil {
-		j.note("a cluster that joins gets no default NetworkPolicy, so all namespaces can connect: set networkPolicy in --file")
-	}
 	if !j.changesNamespace() {
 		return nil
 	}
