@@ -19,13 +19,6 @@ func AwaitsPasswords(c *v1alpha2.EtcdCluster) bool {
 	return isRunning && RootLoginOf(c) != "" && !c.Status.AuthEnabled && !c.Spec.ExposeWithoutAuthentication
 }
 
-// RefusesPlaintextAtFirst reports whether a new member has to ignore acceptPlaintext for now, as the others do. That does not apply to a
-// cluster that has started with authentication, and whose status does not say so yet.
-func RefusesPlaintextAtFirst(c *v1alpha2.EtcdCluster) bool {
-	isKeptOn := c.Status.Auth != nil && c.Status.Auth.KeptOn
-	return lacksPolicy(c) || (AwaitsPasswords(c) && !isKeptOn)
-}
-
 // ReliesOnCertificates reports whether the spec keeps anonymous clients out, and only with certificates.
 func ReliesOnCertificates(c *v1alpha2.EtcdCluster) bool {
 	return RootLoginOf(c) == "" && !AllowsAnonymousClients(c) && !c.Spec.ExposeWithoutAuthentication

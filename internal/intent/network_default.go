@@ -24,27 +24,26 @@ func NeedsIsolation(c *v1alpha2.EtcdCluster) bool {
 	return c.Status.DefaultNetworkPolicy && !c.Spec.ExposeWithoutAuthentication && AllowsAnonymousClients(c)
 }
 
-// AwaitedPolicy returns the condition NetworkPolicyReady while a cluster that needs isolation has no policy yet, otherwise nil.
-func AwaitedPolicy(c *v1alpha2.EtcdCluster) *metav1.Condition {
-	unwritten := []string{v1alpha2.ReasonPoliciesPending, v1alpha2.ReasonPolicyRefused, v1alpha2.ReasonNameTaken}
+// AwaitsIsolation reports whether only a NetworkPolicy would protect the data of c, and that may not exist yet. It is also true for a
+// moment after every change of the spec, so it must never close what is open already.
+func AwaitsIsolation(c *v1alpha2.EtcdCluster) bool {
+	ready := PolicyCondition(c)
+	if NeedsIsolation(c) {
+		unwritten := []string{v1alpha2.ReasonPoliciesPending, v1alpha2.ReasonPolicyRefused, v1alpha2.ReasonNameTaken}
+		return ready == nil || slices.Contains(unwritten, ready.Reason)
+	}
+	// Without the default policy, as after a join, only the policies of the spec can protect the data.
+	reliesOnSpec := c.Spec.NetworkPolicy != nil && !c.Spec.ExposeWithoutAuthentication && AllowsAnonymousClients(c)
+	return reliesOnSpec && (ready == nil || ready.Status != metav1.ConditionTrue)
+}
+
+// PolicyCondition returns the condition NetworkPolicyReady if it describes the current spec, otherwise nil.
+func PolicyCondition(c *v1alpha2.EtcdCluster) *metav1.Condition {
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady)
-	if ready == nil || !NeedsIsolation(c) || !slices.Contains(unwritten, ready.Reason) {
+	if ready == nil || ready.ObservedGeneration != c.Generation {
 		return nil
 	}
 	return ready
-}
-
-// AwaitsIsolation reports whether members that require credentials have to keep doing so, because the NetworkPolicy that replaces them
-// may not exist yet. It is also true for a moment after every change of the spec, so it must never close what is open already.
-func AwaitsIsolation(c *v1alpha2.EtcdCluster) bool {
-	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady)
-	return lacksPolicy(c) || (NeedsIsolation(c) && ready.ObservedGeneration != c.Generation)
-}
-
-// lacksPolicy reports whether c needs a NetworkPolicy, and none is recorded.
-func lacksPolicy(c *v1alpha2.EtcdCluster) bool {
-	isUnknown := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady) == nil
-	return NeedsIsolation(c) && (isUnknown || AwaitedPolicy(c) != nil)
 }
 
 // StartsIsolated reports whether a cluster that has not bootstrapped yet will get the default policy.

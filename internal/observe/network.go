@@ -5,17 +5,17 @@ import (
 	"github.com/cozystack/etcd-operator/internal/intent"
 )
 
-// pendingPolicy reports whether the first member of a new cluster has to wait for a NetworkPolicy, and why that cannot be created.
+// pendingPolicy reports whether the first start of etcd has to wait for a NetworkPolicy, and why that cannot be created.
 // A recovery never waits for one.
 func (s *State) pendingPolicy() (isPending bool, refusal string) {
-	awaited := intent.AwaitedPolicy(s.Cluster)
-	st := &s.Cluster.Status
-	switch {
-	case awaited == nil, len(s.Members) > 0, st.ClusterID != "",
-		intent.IsRebootstrapping(s.Cluster) && !intent.IsInitialRestore(s.Cluster):
+	c := s.Cluster
+	mayHaveStarted := c.Status.ClusterID != "" || (len(s.Members) > 0 && !s.IsUnstartedStandby())
+	isRecovery := intent.IsRebootstrapping(c) && !intent.IsInitialRestore(c)
+	if mayHaveStarted || isRecovery || !intent.AwaitsIsolation(c) {
 		return false, ""
-	case awaited.Reason == v1alpha2.ReasonPoliciesPending:
-		return true, ""
 	}
-	return true, awaited.Message
+	if ready := intent.PolicyCondition(c); ready != nil && ready.Reason != v1alpha2.ReasonPoliciesPending {
+		return true, ready.Message
+	}
+	return true, ""
 }

@@ -70,7 +70,7 @@ var formingRules = []rule{
 		doc: "With spec.join, no cluster is bootstrapped. The external cluster is validated, and recorded with its members."},
 	{name: "protect", decide: lifecycle.AwaitProtection, blocks: allWork,
 		doc: "Authentication first: with authentication enabled, a new cluster gets no member until the operator has root's credentials. " +
-			"One whose clients need neither a certificate nor a password waits for its NetworkPolicy."},
+			"One whose clients need neither a certificate nor a password waits for its NetworkPolicy, as does a standby."},
 	{name: "form", decide: bootstrap.FormCluster, does: repairs, blocks: allWork &^ room, interrupts: model.Restart,
 		doc: "All initial members start at once. One that cannot start, or that rejects the operator, restarts with corrected settings. " +
 			"The cluster ID is recorded once."},

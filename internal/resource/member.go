@@ -33,6 +33,8 @@ type MemberIntent struct {
 	Avoid *v1alpha2.AvoidedPlaces
 	// Spare is true if the member stays a learner until the cluster needs a voter.
 	Spare bool
+	// RefusesPlaintext is true if the member has to ignore acceptPlaintext for now, as the others do.
+	RefusesPlaintext bool
 }
 
 // Member returns the EtcdMember for a new member of c.
@@ -70,7 +72,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	m.Spec.SpreadWithNodeAffinity = c.Status.SpreadWithNodeAffinity
 	m.OwnerReferences = identity.ClusterOwner(c)
 	intent.ApplyFields(c, m, intent.AllFields)
-	if tls := m.Spec.TLS; tls != nil && tls.ClientMTLS && intent.RefusesPlaintextAtFirst(c) {
+	if tls := m.Spec.TLS; tls != nil && tls.ClientMTLS && in.RefusesPlaintext {
 		tls.ClientPlaintext = false
 	}
 	if in.ReusableVolume != nil {

@@ -1,20 +1,24 @@
 package simulation
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/test/features"
 )
 
 // enableDefaultPolicy is for tests that run the controller "network".
@@ -43,6 +47,16 @@ func (w *world) refusePolicies() {
 		}
 		return nil
 	}
+}
+
+func withoutCertificates(s *clusterSpec) {
+	s.TLS.Client = &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{ClientAuthentication: v1alpha2.ClientAuthenticationNone}}
+}
+
+func withPassword(s *clusterSpec) {
+	s.TLS = cmp.Or(s.TLS, &v1alpha2.EtcdClusterTLS{})
+	withoutCertificates(s)
+	s.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: features.RootSecret}}
 }
 
 func (w *world) awaitsPolicy() bool {
@@ -84,6 +98,74 @@ func TestAClusterWhosePolicyIsRefusedStartsOnceItIsExposed(t *testing.T) {
 	w.waitFor("the refusal is reported", w.awaitsPolicy)
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.ExposeWithoutAuthentication = true })
 	w.waitFor("the cluster is ready", w.ready)
+}
+
+// The status of such a cluster has no condition yet that says that a policy is missing.
+func TestAClusterThatDropsItsPasswordsBeforeItsFirstStartWaitsForItsNetworkPolicy(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 1)
+	w.enableDefaultPolicy()
+	w.simulateTLS()
+	w.restore(1)
+	w.change(withPassword)
+	w.runFor(time.Minute) // root's Secret is missing
+	w.change(func(s *clusterSpec) { s.Auth = nil })
+	w.runFor(time.Minute) // the queue of the controller "network" is long
+	if len(w.members()) > 0 {
+		t.Fatal("a member exists without a NetworkPolicy")
+	}
+	w.eachTurn = func() { w.runIfDue("network", demo) }
+	w.waitFor("the cluster is ready", w.ready)
+}
+
+func TestAStandbyThatDropsItsPasswordsIsPromotedOnlyAfterItsNetworkPolicyExists(t *testing.T) {
+	t.Parallel()
+	r := newRandomHistory(t, 1, features.Set{features.Standby, features.TLS, features.Auth})
+	r.createStandby(3)
+	r.change(withPassword)
+	r.within(5*time.Minute, never)
+	r.must(r.store.DeleteAllOf(t.Context(), &networkingv1.NetworkPolicy{}, client.InNamespace(namespace)))
+	r.refusePolicies()
+	r.change(func(s *clusterSpec) { s.Auth, s.Standby = nil, false })
+	r.forcePromotion()
+	r.expectNoPromotion("exceeded quota")
+	r.validate = nil
+	r.awaitSpec()
+}
+
+func TestAJoinBeginsOnlyAfterThePoliciesOfItsSpecExist(t *testing.T) {
+	t.Parallel()
+	w := newWorldWithPolicies(t, 1)
+	w.refusePolicies()
+	w.join(outside{size: 3}, v1alpha2.JoinLearn)
+	w.change(func(s *clusterSpec) { s.NetworkPolicy = &v1alpha2.NetworkPolicySpec{} })
+	w.runFor(time.Minute)
+	if len(w.members()) > 0 {
+		t.Fatal("a member exists without a NetworkPolicy")
+	}
+	w.awaitObstacle("exceeded quota")
+	w.validate = nil
+	w.reachStage(v1alpha2.JoinLearn)
+}
+
+// The condition NetworkPolicyReady is still that of the earlier spec.
+func TestANewMemberRefusesPlaintextAsLongAsTheOthersDo(t *testing.T) {
+	t.Parallel()
+	w := newWorldWithPolicies(t, 1)
+	w.createWithTLS(&v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}})
+	w.waitFor("the policy is deleted", func() bool { return w.countPolicies() == 0 && w.readyWithTLS() })
+	w.eachTurn = func() {}
+	c := w.cluster()
+	meta.SetStatusCondition(&c.Status.Conditions, metav1.Condition{Type: v1alpha2.ConditionNetworkPolicyReady,
+		Status: metav1.ConditionFalse, Reason: v1alpha2.ReasonPoliciesNotAllowed, ObservedGeneration: c.Generation})
+	w.must(w.store.Status().Update(t.Context(), c))
+	w.change(func(s *clusterSpec) { s.TLS.Client.AcceptPlaintext, s.Replicas = true, new(int32(4)) })
+	w.waitFor("a fourth member exists", func() bool { return len(w.members()) == 4 })
+	for _, m := range stored[*v1alpha2.EtcdMember](w) {
+		if !intent.RequiresCertificates(m) {
+			t.Errorf("%s admits anonymous clients without a NetworkPolicy", m.Name)
+		}
+	}
 }
 
 func TestARecoveryDoesNotWaitForTheNetworkPolicy(t *testing.T) {
@@ -128,11 +210,6 @@ func TestTheDefaultPolicyOutlivesTheStatus(t *testing.T) {
 
 func TestARunningClusterAdmitsAnonymousClientsOnlyAfterItsNetworkPolicyExists(t *testing.T) {
 	t.Parallel()
-	withoutCertificates := func(s *clusterSpec) { s.TLS.Client.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone }
-	withPassword := func(s *clusterSpec) {
-		withoutCertificates(s)
-		s.Auth = &v1alpha2.AuthSpec{Enabled: true, RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: "root"}}
-	}
 	for name, tc := range map[string]struct{ before, open func(*clusterSpec) }{
 		"no TLS":           {open: func(s *clusterSpec) { s.TLS = nil }},
 		"and more members": {open: func(s *clusterSpec) { s.TLS, s.Replicas = nil, new(int32(5)) }},
@@ -147,7 +224,7 @@ func TestARunningClusterAdmitsAnonymousClientsOnlyAfterItsNetworkPolicyExists(t 
 			w.createWithTLS(&v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}})
 			if tc.before != nil {
 				w.must(w.store.Create(t.Context(), &corev1.Secret{
-					Namespace: namespace, Name: "root", Data: map[string][]byte{"password": []byte("a long password")},
+					Namespace: namespace, Name: features.RootSecret, Data: map[string][]byte{"password": []byte("a long password")},
 				}))
 				w.change(tc.before)
 				w.runFor(2 * progress.IdleDelay)

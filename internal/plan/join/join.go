@@ -91,6 +91,11 @@ func EnterCluster(c model.Cluster) (model.Decision, bool) {
 		return model.Stall(reasons.JoinUnsafe, "cannot join: "+why)
 	case c.CountExternal(isNotHealthy) > 0:
 		return awaitExternal(c)
+	case c.PolicyRefusal != "":
+		return model.Stall(reasons.JoinUnsafe, "cannot join: only spec.networkPolicy would protect the new members: "+c.PolicyRefusal+
+			"; to join without it, set spec.exposeWithoutAuthentication")
+	case c.PolicyPending:
+		return model.WaitFor(reasons.ApplyingObjects, "waiting for the NetworkPolicies, before the first member joins", progress.RetryDelay)
 	}
 	return model.TakeStep(model.BeginJoin{}, reasons.Joining,
 		"recording the external cluster and its members: "+model.MemberNames(c.Join.External))

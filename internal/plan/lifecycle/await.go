@@ -94,7 +94,7 @@ func DesiredMessage(c model.Cluster) string {
 	return message + CordonNote(c)
 }
 
-// AwaitProtection keeps the first members from being created until the root credentials are recorded, or their NetworkPolicy exists.
+// AwaitProtection keeps the first members from starting until the root credentials are recorded, or their NetworkPolicy exists.
 func AwaitProtection(c model.Cluster) (model.Decision, bool) {
 	switch {
 	case c.RootUnprepared:
