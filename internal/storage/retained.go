@@ -31,7 +31,10 @@ func RetainsData(c *v1alpha2.EtcdCluster) bool {
 // GiveUpData changes a spec so that the data is deleted with the cluster.
 func GiveUpData(spec *v1alpha2.EtcdClusterSpec) {
 	spec.DeletionProtection = false
-	spec.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeDelete}
+	spec.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{
+		WhenDeleted: v1alpha2.VolumeDelete,
+		WhenScaled:  v1alpha2.VolumeDelete, // the API's default: without it, a second call would differ from the stored spec
+	}
 }
 
 // ShouldRetain reports whether the cluster wants a PVC to stay when the cluster is deleted. Of the PVCs that no member uses any more

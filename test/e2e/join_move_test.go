@@ -107,7 +107,9 @@ func (m *move) expectObstacle(remedy string) {
 // or when isFarEnough, which may be nil.
 func (m *move) runKilled(isFarEnough func() bool, flags ...string) {
 	m.t.Helper()
-	for isFarEnough == nil || !isFarEnough() {
+	const maxWrites = 100
+	for writes := 0; isFarEnough == nil || !isFarEnough(); writes++ {
+		m.Expect(writes).To(gomega.BeNumerically("<", maxWrites), "the command repeats a write, and would never end")
 		kubeconfig, program := testbed.InterruptAfter(m.t, 1)
 		if err := m.try(program, kubeconfig, flags...); program.Err() == nil {
 			m.Expect(err).NotTo(gomega.HaveOccurred())
