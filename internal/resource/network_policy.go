@@ -106,6 +106,12 @@ func IsolatesMembers(p *networkingv1.NetworkPolicy, c *v1alpha2.EtcdCluster, pod
 		slices.ContainsFunc(pods, func(pod corev1.Pod) bool { return selector.Matches(labels.Set(pod.Labels)) })
 }
 
+// IsolatesAllMembers reports whether a policy applies to every member of c, or at least to all of these Pods.
+func IsolatesAllMembers(p *networkingv1.NetworkPolicy, c *v1alpha2.EtcdCluster, pods []corev1.Pod) bool {
+	isLeftOut := func(pod corev1.Pod) bool { return !IsolatesMembers(p, c, []corev1.Pod{pod}) }
+	return IsolatesMembers(p, c, pods) && !slices.ContainsFunc(pods, isLeftOut)
+}
+
 // policyBuilder adds rules to a policy. It adds none for an empty list of peers, which Kubernetes would read as "everybody".
 type policyBuilder struct{ *networkingv1.NetworkPolicy }
 

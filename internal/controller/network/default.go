@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/identity"
@@ -19,12 +20,20 @@ import (
 // foreign policy denies. It is never created beside one, and stays only beside those that rely on it.
 func (s *state) decideDefault() decision {
 	existing := s.ownDefault()
-	isStillOpen := existing != nil && !s.cluster.Spec.ExposeWithoutAuthentication && s.servesAnonymousClients()
-	if !intent.NeedsIsolation(s.cluster) && !isStillOpen {
-		return s.decideRemoval(s.own())
+	if !intent.NeedsIsolation(s.cluster) {
+		switch ours := s.own(); {
+		case !s.mayAwaitCredentials():
+			return s.decideRemoval(ours)
+		case existing == nil && len(ours) > 0:
+			return current("the NetworkPolicies stay " + untilCredentialsMessage)
+		case existing == nil && (s.hasPasswords() || !s.cluster.Status.DefaultNetworkPolicy): // a doubt keeps a policy, but creates none
+			return decision{}
+		}
 	}
 	former := s.decideRemoval(slices.DeleteFunc(s.own(), s.isDefault))
-	others := s.foreignForClients()
+	others := slices.DeleteFunc(s.foreignForClients(), func(p *networkingv1.NetworkPolicy) bool {
+		return !resource.IsolatesAllMembers(p, s.cluster, s.pods)
+	})
 	standsAlone := func(p *networkingv1.NetworkPolicy) bool { return !resource.OnlyAddsClients(p, s.cluster) }
 	switch {
 	case former.Reason != "":
@@ -47,6 +56,7 @@ func (s *state) decideDefault() decision {
 
 const (
 	anonymousClientsMessage = "clients need neither a certificate nor a password"
+	untilCredentialsMessage = "until all members require the certificates or passwords of the spec"
 	unverifiedMessage       = "cannot tell whether the network enforces policies"
 )
 
@@ -63,16 +73,29 @@ func (s *state) describeDefault(others []*networkingv1.NetworkPolicy) string {
 	}
 	advice += ", or admit everyone with spec.exposeWithoutAuthentication"
 	if !intent.AllowsAnonymousClients(c) {
-		advice = "It stays until all members require the certificates or passwords of the spec"
+		advice = "It stays " + untilCredentialsMessage
 	}
 	return fmt.Sprintf("%s. %s. The operator %s", admitted, advice, unverifiedMessage)
 }
 
-// servesAnonymousClients reports whether a member still accepts such clients, or would after a restart.
-func (s *state) servesAnonymousClients() bool {
-	if intent.RootLoginOf(s.cluster) != "" && s.cluster.Status.AuthEnabled {
+// mayAwaitCredentials reports whether the spec requires certificates or passwords, and a member may still admit clients without them.
+func (s *state) mayAwaitCredentials() bool {
+	c := s.cluster
+	if intent.AllowsAnonymousClients(c) || c.Spec.ExposeWithoutAuthentication {
 		return false
 	}
+	// An earlier spec may have disabled authentication since the status was written.
+	auth := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAuthReady)
+	isConfirmed := s.hasPasswords() && auth != nil && auth.ObservedGeneration == c.Generation
+	return !isConfirmed && s.admitsWithoutCertificate()
+}
+
+func (s *state) hasPasswords() bool {
+	return intent.RootLoginOf(s.cluster) != "" && s.cluster.Status.AuthEnabled
+}
+
+// admitsWithoutCertificate reports whether a member accepts clients without a certificate, or would after a restart.
+func (s *state) admitsWithoutCertificate() bool {
 	startsOpen := func(m v1alpha2.EtcdMember) bool { return !intent.RequiresCertificates(&m) }
 	runsOpen := func(pod corev1.Pod) bool { return memberpod.AdmitsWithoutCertificate(&pod) }
 	return intent.StageOf(s.cluster, identity.ClientPlane) != v1alpha2.TLSMutual ||

@@ -6,6 +6,7 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -181,5 +182,9 @@ func TestDefaultPolicyStaysUntilAuthenticationIsOn(t *testing.T) {
 	w.setSpec(`{tls: {client: {auto: {clientAuthentication: None}}}, auth: {enabled: true}}`)
 	w.expect(isCurrent, "db-default")
 	w.changeStatus(func(st *v1alpha2.EtcdClusterStatus) { st.AuthEnabled = true })
+	w.expect(isCurrent, "db-default") // that may be of an earlier spec
+	w.changeStatus(func(st *v1alpha2.EtcdClusterStatus) {
+		st.Conditions = append(st.Conditions, metav1.Condition{Type: v1alpha2.ConditionAuthReady, Status: metav1.ConditionTrue})
+	})
 	w.expect("", "")
 }
