@@ -10,13 +10,20 @@ func RequiresCertificates(m *v1alpha2.EtcdMember) bool {
 	return m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS && !m.Spec.TLS.ClientPlaintext
 }
 
+// RefusePlaintext makes a member that asks for client certificates ignore acceptPlaintext.
+func RefusePlaintext(m *v1alpha2.EtcdMember) {
+	if m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS {
+		m.Spec.TLS.ClientPlaintext = false
+	}
+}
+
 // KeepsCertificates reports whether members that require client certificates have to go on doing so, whatever the spec says.
 func KeepsCertificates(c *v1alpha2.EtcdCluster) bool { return AwaitsIsolation(c) || AwaitsPasswords(c) }
 
-// AwaitsPasswords reports whether the spec of a running cluster enables authentication, and etcd does not enforce it yet.
+// AwaitsPasswords reports whether the spec enables authentication, and etcd does not enforce it yet.
 func AwaitsPasswords(c *v1alpha2.EtcdCluster) bool {
-	isRunning := c.Status.ClusterID != "" && !IsJoining(c)
-	return isRunning && RootLoginOf(c) != "" && !c.Status.AuthEnabled && !c.Spec.ExposeWithoutAuthentication
+	startsWithPasswords := IsFirstBootstrap(c) && c.Status.Auth != nil && c.Status.Auth.KeptOn
+	return !startsWithPasswords && !IsJoining(c) && RootLoginOf(c) != "" && !c.Status.AuthEnabled && !c.Spec.ExposeWithoutAuthentication
 }
 
 // ReliesOnCertificates reports whether the spec keeps anonymous clients out, and only with certificates.

@@ -1,6 +1,8 @@
 package observe
 
 import (
+	"slices"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/intent"
 )
@@ -18,4 +20,11 @@ func (s *State) pendingPolicy() (isPending bool, refusal string) {
 		return true, ready.Message
 	}
 	return true, ""
+}
+
+// allKeepCertificates reports whether every member requires client certificates, and has to go on doing so.
+func allKeepCertificates(c *v1alpha2.EtcdCluster, members []*Member) bool {
+	isOpen := func(m *Member) bool { return !intent.RequiresCertificates(m.Object) }
+	hasOnlyExternalMembers := len(members) == 0 && intent.IsJoining(c)
+	return intent.KeepsCertificates(c) && !slices.ContainsFunc(members, isOpen) && !hasOnlyExternalMembers
 }

@@ -55,7 +55,11 @@ func (ro *RecoveryObserver) ownPVCOfSuccessor() *corev1.PersistentVolumeClaim {
 
 // SuccessorMember returns the EtcdMember that the recorded successor would get now.
 func (ro *RecoveryObserver) SuccessorMember() *v1alpha2.EtcdMember {
-	return resource.SuccessorMember(ro.cluster, findNamed(ro.pvcs, intent.SuccessorOf(ro.cluster).Beside))
+	m := resource.SuccessorMember(ro.cluster, findNamed(ro.pvcs, intent.SuccessorOf(ro.cluster).Beside))
+	if allKeepCertificates(ro.cluster, ro.members) {
+		intent.RefusePlaintext(m)
+	}
+	return m
 }
 
 // RestoredAccess returns how a recovery must change authentication in the restored data, so that the operator has access afterwards. root

@@ -62,7 +62,7 @@ func (ro *RolloutObserver) NewMember(in resource.MemberIntent, c model.Cluster) 
 		in.Restore = from.DeepCopy()
 		in.Restore.OrEmpty = !c.ExpectsEarlierData()
 	}
-	in.RefusesPlaintext = ro.allKeepCertificates()
+	in.RefusesPlaintext = allKeepCertificates(ro.cluster, ro.members)
 	if in.InitialMember || in.Volume != nil {
 		return resource.Member(ro.Target(), in)
 	}
@@ -77,13 +77,6 @@ func (ro *RolloutObserver) NewMember(in resource.MemberIntent, c model.Cluster) 
 		}
 	}
 	return m
-}
-
-// allKeepCertificates reports whether every member requires client certificates, and has to go on doing so.
-func (ro *RolloutObserver) allKeepCertificates() bool {
-	isOpen := func(m *Member) bool { return !intent.RequiresCertificates(m.Object) }
-	hasOnlyExternalMembers := len(ro.members) == 0 && intent.IsJoining(ro.cluster)
-	return intent.KeepsCertificates(ro.cluster) && !slices.ContainsFunc(ro.members, isOpen) && !hasOnlyExternalMembers
 }
 
 // spareTarget returns the settings that a new spare would get.

@@ -72,8 +72,8 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	m.Spec.SpreadWithNodeAffinity = c.Status.SpreadWithNodeAffinity
 	m.OwnerReferences = identity.ClusterOwner(c)
 	intent.ApplyFields(c, m, intent.AllFields)
-	if tls := m.Spec.TLS; tls != nil && tls.ClientMTLS && in.RefusesPlaintext {
-		tls.ClientPlaintext = false
+	if in.RefusesPlaintext {
+		intent.RefusePlaintext(m)
 	}
 	if in.ReusableVolume != nil {
 		m.Spec.ClaimName = in.ReusableVolume.Name
