@@ -270,7 +270,7 @@ const (
 	ReasonRootWithoutPassword = "RootWithoutPassword"
 	// ReasonSandboxFailed: The node cannot create the sandbox of the Pod, which includes its network.
 	ReasonSandboxFailed = "SandboxFailed"
-	// ReasonSecretMissing: A Secret that the spec names does not exist.
+	// ReasonSecretMissing: A Secret that the spec names, or that the members still need, does not exist.
 	ReasonSecretMissing = "SecretMissing"
 	// ReasonSecretRefused: Kubernetes refuses the Secret for the operator's own credentials.
 	ReasonSecretRefused = "SecretRefused"

@@ -18,7 +18,7 @@ var certificates = []Reason{
 		"Correct the Secret as the message says.",
 	},
 	// +api: ReasonSecretMissing
-	{"SecretMissing", "A Secret that the spec names does not exist.", "Create it, or correct the name."},
+	{"SecretMissing", "A Secret that the spec names, or that the members still need, does not exist.", "Create it, or follow the message."},
 	// +api: ReasonNameTaken
 	{
 		"NameTaken", "The operator needs an object for certificates whose name is already used by an object that does not belong to the cluster.",

@@ -124,7 +124,7 @@ func TestAStandbyThatDropsItsPasswordsIsPromotedOnlyAfterItsNetworkPolicyExists(
 	r.createStandby(3)
 	r.change(withPassword)
 	r.within(5*time.Minute, never)
-	r.must(r.store.DeleteAllOf(t.Context(), &networkingv1.NetworkPolicy{}, client.InNamespace(namespace)))
+	r.deletePolicies()
 	r.refusePolicies()
 	r.change(func(s *clusterSpec) { s.Auth, s.Standby = nil, false })
 	r.forcePromotion()
@@ -173,7 +173,7 @@ func TestARecoveryDoesNotWaitForTheNetworkPolicy(t *testing.T) {
 	w := newWorldWithPolicies(t, 1)
 	runningRecorded(w)
 	w.refusePolicies()
-	w.must(w.store.DeleteAllOf(t.Context(), &networkingv1.NetworkPolicy{}, client.InNamespace(namespace)))
+	w.deletePolicies()
 	loseQuorumForGood(w)
 	w.waitFor("the cluster has recovered", func() bool { return isRecovered(w) })
 }

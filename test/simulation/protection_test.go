@@ -147,8 +147,8 @@ func TestRandomEditsOfTheProtectionAdmitNoStranger(t *testing.T) {
 	}
 }
 
-// deleteSecretsDuringSwap replaces the protection, deletes Secrets and a Pod, and expects a whole cluster. No policy can be created.
-func deleteSecretsDuringSwap(t *testing.T, from, to, deleted string) {
+// deleteSecretsDuringSwap replaces the protection, and deletes Secrets and a Pod. No policy can be created.
+func deleteSecretsDuringSwap(t *testing.T, from, to, deleted string) *mixed {
 	t.Parallel()
 	x := newProtected(t, 1, from)
 	x.watchStrangers()
@@ -163,6 +163,11 @@ func deleteSecretsDuringSwap(t *testing.T, from, to, deleted string) {
 	x.runTurns(30)
 	x.deletePod(x.stayingVoters()[0])
 	x.runTurns(30)
+	return x
+}
+
+func (x *mixed) awaitThreeMembers() {
+	x.t.Helper()
 	wantsAuth := x.cluster().Spec.Auth != nil
 	x.expectWithin(30*time.Minute, "the operator has three members", func() bool {
 		return x.status().ReadyMembers == 3 && x.countServing() == 3 && (!wantsAuth || x.isSettled())
@@ -179,7 +184,7 @@ func TestOwnCertificatesAreDeletedWhileTheyStayRequired(t *testing.T) {
 		{"certificates", "their passwords", "none"},
 		{"their certificates", "passwords", "none"},
 	} {
-		t.Run(strings.Join(tc[:], ", "), func(t *testing.T) { deleteSecretsDuringSwap(t, tc[0], tc[1], tc[2]) })
+		t.Run(strings.Join(tc[:], ", "), func(t *testing.T) { deleteSecretsDuringSwap(t, tc[0], tc[1], tc[2]).awaitThreeMembers() })
 	}
 }
 

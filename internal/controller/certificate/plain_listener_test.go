@@ -23,7 +23,9 @@ func TestAReadyPeerThatListensWithoutTLSIsRenewedBeforeADeadOne(t *testing.T) {
 func expectRenewedLast(t *testing.T, index int) {
 	w := newWorld(t, v1alpha2.EtcdClusterTLS{PlaintextPeers: true})
 	w.startMembers()
-	w.change(func(c *v1alpha2.EtcdCluster) { c.Spec.TLS = &v1alpha2.EtcdClusterTLS{Peer: autoTLS(90*day, 900*day).Peer} })
+	w.change(func(c *v1alpha2.EtcdCluster) {
+		c.Spec.TLS = &v1alpha2.EtcdClusterTLS{Peer: autoTLS(90*day, 900*day).Peer}
+	})
 	w.settle()
 	for w.restartOutdated() { // all members get certificates, and still listen without TLS
 	}

@@ -49,7 +49,17 @@ func (r *Reconciler) sourceFor(p *plane) certificateSource {
 			s.addOffers(p, ca, v1alpha2.AutoCertificates{})
 		}
 	}
+	if len(s.clientOffers) == 0 && s.firstStep == nil && p.needsDroppedSource() {
+		s.problems = append(s.problems, problem{v1alpha2.ReasonSecretMissing, "Secret " + p.operatorSecret() + " was deleted while members " +
+			"still require client certificates, and the spec no longer names its source: set spec.tls.client as it was before"})
+	}
 	return s
+}
+
+// needsDroppedSource reports whether the operator has lost its certificate, while the spec waits in vain to stop requiring one.
+func (p *plane) needsDroppedSource() bool {
+	isHeld := intent.StageOf(p.cluster, p.kind) == v1alpha2.TLSMutual && !p.mutual && intent.KeepsCertificates(p.cluster)
+	return p.kind == identity.ClientPlane && isHeld && p.secrets[p.operatorSecret()] == nil
 }
 
 func (r *Reconciler) specSource(p *plane) certificateSource {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -48,6 +49,10 @@ func (r *Reconciler) autoSource(p *plane, durations v1alpha2.AutoCertificates) c
 	s := certificateSource{issues: true}
 	name := identity.CASecretName(p.cluster.Name, p.kind)
 	secret := p.secrets[name]
+	if secret == nil && p.isSharedWithExternalMembers() {
+		s.problems = []problem{p.missingJoinCA(name)}
+		return s
+	}
 	if secret == nil {
 		s.firstStep = p.createCA(nil, durations)
 		return s
@@ -76,6 +81,22 @@ func (r *Reconciler) autoSource(p *plane, durations v1alpha2.AutoCertificates) c
 	}
 	s.maintain = a.maintainSecret
 	return s
+}
+
+// isSharedWithExternalMembers reports whether a join has begun with members that use TLS on this plane. They trust no new CA.
+func (p *plane) isSharedWithExternalMembers() bool {
+	c := p.cluster
+	if !intent.IsJoining(c) || c.Status.ClusterID == "" || p.publishedCAs().Len() == 0 {
+		return false
+	}
+	return p.kind == identity.PeerPlane || slices.ContainsFunc(c.Spec.Join.Endpoints, identity.IsSecure)
+}
+
+func (p *plane) missingJoinCA(secret string) problem {
+	return problem{v1alpha2.ReasonSecretMissing, fmt.Sprintf("Secret %[1]s was deleted, and the external members trust no other CA for "+
+		"%[2]s connections; with their CA in ca.crt and ca.key, run: kubectl create secret tls %[1]s -n %[3]s --cert ca.crt --key ca.key && "+
+		"kubectl label secret %[1]s -n %[3]s %[4]s=%[5]s %[6]s=%[7]s",
+		secret, p.kind, p.cluster.Namespace, v1alpha2.LabelCluster, p.cluster.Name, v1alpha2.LabelClusterUID, p.cluster.UID)}
 }
 
 // parseCAs returns the CAs in a Secret, the current one before the previous one. It skips what does not parse.
