@@ -56,7 +56,7 @@ func (r *Reconciler) sourceFor(p *plane) certificateSource {
 	return s
 }
 
-// needsDroppedSource reports whether the operator has lost its certificate, while the spec waits in vain to stop requiring one.
+// needsDroppedSource reports whether the operator has lost its certificate, which members require although the spec no longer does.
 func (p *plane) needsDroppedSource() bool {
 	isHeld := intent.StageOf(p.cluster, p.kind) == v1alpha2.TLSMutual && !p.mutual && intent.KeepsCertificates(p.cluster)
 	return p.kind == identity.ClientPlane && isHeld && p.secrets[p.operatorSecret()] == nil
