@@ -90,7 +90,8 @@ func (j *joiner) checkExposure(old, joining *podGroup) {
 		return
 	}
 	stranger := &podGroup{} // a Pod without labels, in a namespace of its own
-	if !stranger.reaches(old, j.old.first().port("listen-client-urls", identity.ClientPort)) && stranger.reaches(joining, identity.ClientPort) {
+	isProtected := !stranger.reaches(old, j.old.first().port("listen-client-urls", identity.ClientPort))
+	if isProtected && stranger.reaches(joining, identity.ClientPort) {
 		j.refuse("only NetworkPolicies protect the data, and every namespace could reach the new members: "+
 			"set spec.networkPolicy in --file, or apply a policy for Pods with the label %s in namespace %s. "+
 			"To admit everyone, set spec.exposeWithoutAuthentication in --file", labels.Set(joining.selector), joining.namespace)
