@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,10 +17,12 @@ import (
 	"github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/identity"
 )
 
 // TestRunningEtcdIsJoined moves each kind of etcd under the operator, while clients write, watch and hold a lease. Run one source with
@@ -185,10 +189,30 @@ func joinOwnCluster(m *move, from string) {
 	m.startClients(host + ":2379")
 	others := []string{old.clientService().Spec.ClusterIP + ":2379", old.memberNames()[0] + ".old." + from + ".svc:2379"}
 	m.run()
+	m.deleteAndRestoreCA(identity.PeerPlane)
+	m.deleteAndRestoreCA(identity.ClientPlane)
 	m.run("--finish", noDNSWait)
 	m.Expect(testbed.Delete(m.ctx, old.get())).To(gomega.Succeed())
 	m.expectManaged()
 	m.expectReachable(others...)
+}
+
+// deleteAndRestoreCA deletes the copy of an old CA, and runs the commands that the status prints.
+func (m *move) deleteAndRestoreCA(plane identity.Plane) {
+	m.t.Helper()
+	ca := &corev1.Secret{ObjectMeta: m.objectNamed(identity.CASecretName(m.name, plane))}
+	m.Expect(testbed.Get(m.ctx, client.ObjectKeyFromObject(ca), ca)).To(gomega.Succeed())
+	m.Expect(testbed.Delete(m.ctx, ca)).To(gomega.Succeed())
+	o := m.awaitCondition(v1alpha2.ConditionTLSReady, "False "+v1alpha2.ReasonSecretMissing)
+	_, advice, _ := strings.Cut(meta.FindStatusCondition(o.Status.Conditions, v1alpha2.ConditionTLSReady).Message, "run: ")
+
+	files := m.t.TempDir()
+	m.Expect(os.WriteFile(filepath.Join(files, "ca.crt"), ca.Data[corev1.TLSCertKey], 0o600)).To(gomega.Succeed())
+	m.Expect(os.WriteFile(filepath.Join(files, "ca.key"), ca.Data[corev1.TLSPrivateKeyKey], 0o600)).To(gomega.Succeed())
+	programs, err := filepath.Abs("../../.testbed/bin")
+	m.Expect(err).NotTo(gomega.HaveOccurred())
+	shell(m.t, `cd "$1"; export KUBECONFIG=$2 PATH=$3:$PATH; `+advice, files, testbed.Kubeconfig(), programs)
+	m.awaitCondition(v1alpha2.ConditionTLSReady, "True")
 }
 
 // allowJoins restarts the operator with an administrator's consent, until the test ends.
