@@ -223,8 +223,8 @@ const (
 	ReasonPoliciesNotAllowed = "PoliciesNotAllowed"
 	// ReasonPoliciesPending: The operator has not written all NetworkPolicies yet.
 	ReasonPoliciesPending = "PoliciesPending"
-	// ReasonPoliciesStillNeeded: The spec needs no policies, but without those of the operator, another policy might isolate the
-	// members.
+	// ReasonPoliciesStillNeeded: The spec has no policies, but without those of the operator, everyone could connect, or the members
+	// might be isolated.
 	ReasonPoliciesStillNeeded = "PoliciesStillNeeded"
 	// ReasonPolicyRefused: Kubernetes rejects a request for a NetworkPolicy. Existing policies stay as they are.
 	ReasonPolicyRefused = "PolicyRefused"

@@ -19,9 +19,14 @@ func AllowsAnonymousClients(c *v1alpha2.EtcdCluster) bool {
 	return RootLoginOf(c) == "" && (!mutual || c.Spec.TLS.Client.AcceptPlaintext)
 }
 
+// ReliesOnPolicies reports whether only NetworkPolicies can protect the data of c, and the spec does not ask to expose it.
+func ReliesOnPolicies(c *v1alpha2.EtcdCluster) bool {
+	return AllowsAnonymousClients(c) && !c.Spec.ExposeWithoutAuthentication
+}
+
 // NeedsIsolation reports whether only a NetworkPolicy protects the data of c: the default one, unless there is another.
 func NeedsIsolation(c *v1alpha2.EtcdCluster) bool {
-	return c.Status.DefaultNetworkPolicy && !c.Spec.ExposeWithoutAuthentication && AllowsAnonymousClients(c)
+	return c.Status.DefaultNetworkPolicy && ReliesOnPolicies(c)
 }
 
 // AwaitsIsolation reports whether only a NetworkPolicy would protect the data of c, and that may not exist yet. It is also true for a
@@ -33,7 +38,7 @@ func AwaitsIsolation(c *v1alpha2.EtcdCluster) bool {
 		return ready == nil || slices.Contains(unwritten, ready.Reason)
 	}
 	// Without the default policy, as after a join, only the policies of the spec can protect the data.
-	reliesOnSpec := c.Spec.NetworkPolicy != nil && !c.Spec.ExposeWithoutAuthentication && AllowsAnonymousClients(c)
+	reliesOnSpec := c.Spec.NetworkPolicy != nil && ReliesOnPolicies(c)
 	return reliesOnSpec && (ready == nil || ready.Status != metav1.ConditionTrue)
 }
 
@@ -46,10 +51,16 @@ func PolicyCondition(c *v1alpha2.EtcdCluster) *metav1.Condition {
 	return ready
 }
 
+// MayHavePolicies reports whether c has the condition NetworkPolicyReady. That is set before the first policy is created, and removed after
+// the last is deleted.
+func MayHavePolicies(c *v1alpha2.EtcdCluster) bool {
+	return meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady) != nil
+}
+
 // StartsIsolated reports whether a cluster that has not bootstrapped yet will get the default policy.
 func StartsIsolated(c *v1alpha2.EtcdCluster) bool {
 	isNew := !HasBootstrapStarted(c) && c.Spec.Join == nil
-	return isNew && AllowsAnonymousClients(c) && !c.Spec.ExposeWithoutAuthentication && c.Spec.NetworkPolicy == nil
+	return isNew && ReliesOnPolicies(c) && c.Spec.NetworkPolicy == nil
 }
 
 // IsolationNotice describes the default policy in the plan of a command.
@@ -60,6 +71,7 @@ func IsolationNotice(c *v1alpha2.EtcdCluster) string {
 
 // ExposesWithoutAuthentication returns the value of spec.exposeWithoutAuthentication that gives a new cluster the access of c.
 func ExposesWithoutAuthentication(c *v1alpha2.EtcdCluster) bool {
-	isExempt := HasBootstrapStarted(c) && !c.Status.DefaultNetworkPolicy && c.Spec.NetworkPolicy == nil
+	hasPolicies := c.Spec.NetworkPolicy != nil || MayHavePolicies(c)
+	isExempt := HasBootstrapStarted(c) && !c.Status.DefaultNetworkPolicy && !hasPolicies
 	return c.Spec.ExposeWithoutAuthentication || (AllowsAnonymousClients(c) && (IsPublished(c) || isExempt))
 }

@@ -12,6 +12,7 @@ var networkPolicies = []Reason{
 		"Correct the label, address, quota or permission that the message names."},
 	{"NameTaken", "A NetworkPolicy with a name that the cluster needs belongs to another owner.", "Give that policy another name."},
 	// +api: ReasonPoliciesStillNeeded
-	{"PoliciesStillNeeded", "The spec needs no policies, but without those of the operator, another policy might isolate the members.",
+	{"PoliciesStillNeeded",
+		"The spec has no policies, but without those of the operator, everyone could connect, or the members might be isolated.",
 		"Set `spec.networkPolicy` again, or see [network policies](../operations/network.md#turn-them-off)."},
 }

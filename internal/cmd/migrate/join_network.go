@@ -85,8 +85,7 @@ func (j *joiner) checkNetwork(ctx context.Context) error {
 
 // checkExposure refuses a join that opens the data to other namespaces. A cluster that joins gets no default NetworkPolicy.
 func (j *joiner) checkExposure(old, joining *podGroup) {
-	spec := &j.cluster.Spec
-	if !intent.AllowsAnonymousClients(j.cluster) || spec.NetworkPolicy != nil || spec.ExposeWithoutAuthentication {
+	if !intent.ReliesOnPolicies(j.cluster) || j.cluster.Spec.NetworkPolicy != nil {
 		return
 	}
 	stranger := &podGroup{} // a Pod without labels, in a namespace of its own

@@ -22,6 +22,9 @@ func (s *state) decideDefault() decision {
 	existing := s.ownDefault()
 	if !intent.NeedsIsolation(s.cluster) {
 		switch ours := s.own(); {
+		case intent.ReliesOnPolicies(s.cluster) && len(s.ownOfSpec()) > 0: // no default policy would take their place
+			return stall(v1alpha2.ReasonPoliciesStillNeeded, "the NetworkPolicies of this cluster are kept, because %s. Set spec.networkPolicy "+
+				"again, require certificates with spec.tls.client, or admit everyone with spec.exposeWithoutAuthentication", anonymousClientsMessage)
 		case !s.mayAwaitCredentials():
 			return s.decideRemoval(ours)
 		case existing == nil && len(ours) > 0:
@@ -30,7 +33,7 @@ func (s *state) decideDefault() decision {
 			return decision{}
 		}
 	}
-	former := s.decideRemoval(slices.DeleteFunc(s.own(), s.isDefault))
+	former := s.decideRemoval(s.ownOfSpec())
 	others := slices.DeleteFunc(s.foreignForClients(), func(p *networkingv1.NetworkPolicy) bool {
 		return !resource.IsolatesAllMembers(p, s.cluster, s.pods)
 	})
@@ -113,6 +116,11 @@ func (s *state) ownDefault() *networkingv1.NetworkPolicy {
 		return ours[i]
 	}
 	return nil
+}
+
+// ownOfSpec returns the policies that were created for spec.networkPolicy.
+func (s *state) ownOfSpec() []*networkingv1.NetworkPolicy {
+	return slices.DeleteFunc(s.own(), s.isDefault)
 }
 
 // foreignForClients returns the policies of others that apply to connections to the members.

@@ -11,7 +11,6 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -128,12 +127,7 @@ func (r *Reconciler) listPolicies(ctx context.Context, cluster types.NamespacedN
 }
 
 func needsReconcile(c *v1alpha2.EtcdCluster) bool {
-	return c != nil && c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || intent.NeedsIsolation(c) || isRecorded(c))
-}
-
-// isRecorded reports whether policies may exist. The condition is set before the first is created, and removed after the last is deleted.
-func isRecorded(c *v1alpha2.EtcdCluster) bool {
-	return meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady) != nil
+	return c != nil && c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || intent.NeedsIsolation(c) || intent.MayHavePolicies(c))
 }
 
 func (r *Reconciler) readAndDecide(
@@ -148,7 +142,7 @@ func (r *Reconciler) readAndDecide(
 			anonymousClientsMessage), nil
 	case r.Operator == nil:
 		return decision{}, nil
-	case !isRecorded(c):
+	case !intent.MayHavePolicies(c):
 		return decision{Condition: progress.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
 	}
 	var pods corev1.PodList

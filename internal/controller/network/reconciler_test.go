@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/intent"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 )
 
@@ -67,7 +68,7 @@ func (w *world) membersPolicy() *networkingv1.NetworkPolicy {
 
 func (w *world) turnOff() {
 	c := w.cluster()
-	c.Spec.NetworkPolicy = nil
+	c.Spec.NetworkPolicy, c.Spec.ExposeWithoutAuthentication = nil, true
 	kubetest.Must(w.t, w.kube.Update(w.t.Context(), c))
 }
 
@@ -118,6 +119,20 @@ func TestPoliciesStayWhileAnotherOneIsolatesMembers(t *testing.T) {
 		kubetest.Must(t, w.kube.Delete(t.Context(), foreign("deny", nil)))
 		w.expect("", "")
 	}
+}
+
+// The cluster gets no default policy, like one that has joined.
+func TestPoliciesStayIfNothingElseProtectsTheData(t *testing.T) {
+	w := newWorld(t)
+	w.expect(v1alpha2.ReasonPoliciesCurrent, allPolicies)
+	w.setSpec("{}")
+	w.expect(v1alpha2.ReasonPoliciesStillNeeded, allPolicies)
+	w.changeStatus(func(st *v1alpha2.EtcdClusterStatus) { st.ClusterID = "1" })
+	if intent.ExposesWithoutAuthentication(w.cluster()) {
+		t.Error("a copy of the cluster would admit everyone")
+	}
+	w.setSpec("exposeWithoutAuthentication: true")
+	w.expect("", "")
 }
 
 func TestForeignPolicyIsReportedAndLeftAlone(t *testing.T) {
