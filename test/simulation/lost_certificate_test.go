@@ -55,6 +55,24 @@ func TestMembersGetNewCertificatesAfterAllSecretsAreDeleted(t *testing.T) {
 	}
 }
 
+// A member that has its new peer URL cannot restart without its certificate, and still listens with TLS.
+func TestAllSecretsAreDeletedWhilePeerTLSIsTurnedOff(t *testing.T) {
+	t.Parallel()
+	for _, turns := range []int{6, 12, 78, 84} {
+		t.Run(fmt.Sprintf("%d turns", turns), func(t *testing.T) {
+			t.Parallel()
+			x := newSequence(t, networkDisks)
+			x.allowTLS()
+			x.startThree(func(s *clusterSpec) { s.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}} })
+			x.change(func(s *clusterSpec) { s.TLS = noTLS() })
+			x.runTurns(turns)
+			x.deleteOperatorSecrets()
+			x.expectWithin(5*time.Minute, "TLS is off among three members", func() bool { return x.threeServe() && x.isSettled() })
+			x.verify()
+		})
+	}
+}
+
 // To repair lost certificates, the operator restarts members even while others are unhealthy. These restarts must not give a version that
 // crashes to more than one member.
 func TestLostCertificatesDoNotSpreadABrokenVersion(t *testing.T) {

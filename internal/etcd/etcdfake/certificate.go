@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
@@ -13,7 +14,7 @@ import (
 func (w *World) PresentCertificate(endpoint string, certificate *x509.Certificate) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.presented[endpoint] = certificate
+	w.presented[addressOf(endpoint)] = certificate
 }
 
 // CertificateReader returns a reader for the certificates that PresentCertificate has set. Only running members present theirs.
@@ -23,17 +24,23 @@ type certificateReader struct{ world *World }
 
 // Certificate implements etcd.CertificateReader.
 func (r certificateReader) Certificate(ctx context.Context, t etcd.Target) (*x509.Certificate, error) {
-	endpoint := t.Endpoint
+	address := addressOf(t.Endpoint)
 	r.world.mu.Lock()
 	defer r.world.mu.Unlock()
-	p := r.world.find(func(p *Process) bool { return p.args.ClientURL == endpoint || p.args.PeerURL == endpoint })
+	p := r.world.find(func(p *Process) bool { return addressOf(p.args.ClientURL) == address || addressOf(p.args.PeerURL) == address })
 	switch {
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, ctx.Err())
 	case p == nil:
 		return nil, fmt.Errorf("%w: connection refused", etcd.ErrUnreachable)
-	case r.world.presented[endpoint] == nil, r.world.hidden[p.args.ClientURL]:
+	case r.world.presented[address] == nil, r.world.hidden[p.args.ClientURL]:
 		return nil, fmt.Errorf("%w: no certificate", etcd.ErrHandshake)
 	}
-	return r.world.presented[endpoint], nil
+	return r.world.presented[address], nil
+}
+
+// addressOf returns the host and port of a URL. A handshake ignores the scheme.
+func addressOf(url string) string {
+	_, address, _ := strings.Cut(url, "://")
+	return address
 }
