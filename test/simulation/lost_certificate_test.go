@@ -63,7 +63,9 @@ func TestAllSecretsAreDeletedWhilePeerTLSIsTurnedOff(t *testing.T) {
 			t.Parallel()
 			x := newSequence(t, networkDisks)
 			x.allowTLS()
-			x.startThree(func(s *clusterSpec) { s.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}} })
+			x.startThree(func(s *clusterSpec) {
+				s.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}
+			})
 			x.change(func(s *clusterSpec) { s.TLS = noTLS() })
 			x.runTurns(turns)
 			x.deleteOperatorSecrets()

@@ -27,7 +27,9 @@ func (r certificateReader) Certificate(ctx context.Context, t etcd.Target) (*x50
 	address := addressOf(t.Endpoint)
 	r.world.mu.Lock()
 	defer r.world.mu.Unlock()
-	p := r.world.find(func(p *Process) bool { return addressOf(p.args.ClientURL) == address || addressOf(p.args.PeerURL) == address })
+	p := r.world.find(func(p *Process) bool {
+		return addressOf(p.args.ClientURL) == address || addressOf(p.args.PeerURL) == address
+	})
 	switch {
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("%w: %w", etcd.ErrUnreachable, ctx.Err())
