@@ -22,7 +22,7 @@ func (s *state) decideDefault() decision {
 	existing := s.ownDefault()
 	if !intent.NeedsIsolation(s.cluster) {
 		switch ours := s.own(); {
-		case intent.ReliesOnPolicies(s.cluster) && len(s.ownOfSpec()) > 0: // no default policy would take their place
+		case s.reliesOnFormerPolicies(): // no default policy would take their place
 			return stall(v1alpha2.ReasonPoliciesStillNeeded, "the NetworkPolicies of this cluster are kept, because %s. Set spec.networkPolicy "+
 				"again, require certificates with spec.tls.client, or admit everyone with spec.exposeWithoutAuthentication", anonymousClientsMessage)
 		case !s.mayAwaitCredentials():
@@ -79,6 +79,11 @@ func (s *state) describeDefault(others []*networkingv1.NetworkPolicy) string {
 		advice = "It stays " + untilCredentialsMessage
 	}
 	return fmt.Sprintf("%s. %s. The operator %s", admitted, advice, unverifiedMessage)
+}
+
+// reliesOnFormerPolicies reports whether only the policies of a removed spec.networkPolicy protect the data.
+func (s *state) reliesOnFormerPolicies() bool {
+	return intent.ReliesOnPolicies(s.cluster) && len(s.ownOfSpec()) > 0
 }
 
 // mayAwaitCredentials reports whether the spec requires certificates or passwords, and a member may still admit clients without them.
