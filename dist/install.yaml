@@ -4010,7 +4010,7 @@ spec:
                 description: DefaultNetworkPolicy is true if the cluster admits only
                   its own namespace whenever clients need neither a certificate nor
                   a password. It is set at the bootstrap. Clusters that were taken
-                  over or have joined lack it, and a stored one may.
+                  over or have joined start without it, and a stored one may.
                 type: boolean
               externalEndpoints:
                 description: ExternalEndpoints are the addresses and ports at which

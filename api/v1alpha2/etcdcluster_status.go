@@ -67,7 +67,7 @@ type EtcdClusterStatus struct {
 	SpreadWithNodeAffinity bool `json:"spreadWithNodeAffinity,omitempty"`
 
 	// DefaultNetworkPolicy is true if the cluster admits only its own namespace whenever clients need neither a certificate nor a password.
-	// It is set at the bootstrap. Clusters that were taken over or have joined lack it, and a stored one may.
+	// It is set at the bootstrap. Clusters that were taken over or have joined start without it, and a stored one may.
 	// +optional
 	DefaultNetworkPolicy bool `json:"defaultNetworkPolicy,omitempty"`
 

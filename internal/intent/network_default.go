@@ -33,7 +33,8 @@ func NeedsIsolation(c *v1alpha2.EtcdCluster) bool {
 // moment after every change of the spec, so it must never close what is open already.
 func AwaitsIsolation(c *v1alpha2.EtcdCluster) bool {
 	ready := PolicyCondition(c)
-	if NeedsIsolation(c) {
+	reliesOnRemovedSpec := c.Spec.NetworkPolicy == nil && MayHavePolicies(c) && ReliesOnPolicies(c)
+	if NeedsIsolation(c) || reliesOnRemovedSpec {
 		unwritten := []string{v1alpha2.ReasonPoliciesPending, v1alpha2.ReasonPolicyRefused, v1alpha2.ReasonNameTaken}
 		return ready == nil || slices.Contains(unwritten, ready.Reason)
 	}

@@ -22,10 +22,11 @@ func DefaultPolicy(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) *netw
 		{Key: v1alpha2.LabelCluster, Operator: metav1.LabelSelectorOpIn, Values: []string{c.Name, ""}},
 		{Key: v1alpha2.LabelSnapshotOf, Operator: metav1.LabelSelectorOpDoesNotExist},
 	}
-	p.Spec.PolicyTypes = []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}
-	p.Spec.Egress = nil
 	p.allowFrom(nil, v1alpha2.NetworkPeer{}, operator, allShards(operator))
 	p.allowFrom(tcpPorts(identity.ClientPort), applicationPeers(c)...)
+	p.allowExternalMembers(c)
+	p.Spec.PolicyTypes = []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}
+	p.Spec.Egress = nil
 	// A network plugin without port ranges opens only the first port of each, so one begins with the metrics port.
 	others := tcpPorts(1, identity.MetricsPort)
 	others[0].EndPort = new(int32(identity.ClientPort - 1))

@@ -42,3 +42,13 @@ func TestArchiveRecordsThatAClusterAdmitsAllNamespaces(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultPolicyKeepsTheExternalMembersOfAJoinConnected(t *testing.T) {
+	c := plainCluster()
+	n := networkOf(t, c, v1alpha2.NetworkPolicySpec{})
+	c.Spec.Join = &v1alpha2.JoinSpec{}
+	c.Status.Join = &v1alpha2.JoinStatus{Members: []v1alpha2.OutsideMember{{PeerURL: "http://etcd-0.etcd.elsewhere.svc:2380"}}}
+	n.Policies = []networkingv1.NetworkPolicy{*resource.DefaultPolicy(c, v1alpha2.NetworkPeer{Namespace: "system"})}
+	expectFlows(t, n, true, "namesake member 2380", "member namesake 2380")
+	expectFlows(t, n, false, "namesake member 2379", "store member 2380")
+}

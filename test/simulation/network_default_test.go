@@ -148,6 +148,28 @@ func TestAJoinBeginsOnlyAfterThePoliciesOfItsSpecExist(t *testing.T) {
 	w.reachStage(v1alpha2.JoinLearn)
 }
 
+func TestAJoinThatDropsThePoliciesOfItsSpecWaitsForTheDefaultOne(t *testing.T) {
+	t.Parallel()
+	w := newWorldWithPolicies(t, 1)
+	w.refusePolicies()
+	w.join(outside{size: 3}, v1alpha2.JoinLearn)
+	w.change(func(s *clusterSpec) { s.NetworkPolicy = &v1alpha2.NetworkPolicySpec{} })
+	w.awaitObstacle("exceeded quota")
+	w.change(func(s *clusterSpec) { s.NetworkPolicy = nil })
+	w.eachTurn = func() {}
+	w.runFor(2 * progress.IdleDelay) // the queue of the controller "network" is long
+	w.eachTurn = func() { w.runIfDue("network", demo) }
+	w.runFor(2 * progress.IdleDelay)
+	if len(w.members()) > 0 {
+		t.Fatal("a member exists without a NetworkPolicy")
+	}
+	w.validate = nil
+	w.reachStage(v1alpha2.JoinLearn)
+	if w.countPolicies() != 1 {
+		t.Errorf("the learner has %d NetworkPolicies, want the default one", w.countPolicies())
+	}
+}
+
 // The condition NetworkPolicyReady is still that of the earlier spec.
 func TestANewMemberRefusesPlaintextAsLongAsTheOthersDo(t *testing.T) {
 	t.Parallel()

@@ -28,7 +28,7 @@ type state struct {
 // decision is either one write or a value for the condition NetworkPolicyReady. The zero value removes the condition.
 type decision struct {
 	create, update, remove *networkingv1.NetworkPolicy
-	recordsDefault         bool // set status.defaultNetworkPolicy again
+	recordsDefault         bool // set status.defaultNetworkPolicy
 	progress.Condition
 }
 

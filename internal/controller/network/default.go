@@ -22,9 +22,8 @@ func (s *state) decideDefault() decision {
 	existing := s.ownDefault()
 	if !intent.NeedsIsolation(s.cluster) {
 		switch ours := s.own(); {
-		case s.reliesOnFormerPolicies(): // no default policy would take their place
-			return stall(v1alpha2.ReasonPoliciesStillNeeded, "the NetworkPolicies of this cluster are kept, because %s. Set spec.networkPolicy "+
-				"again, require certificates with spec.tls.client, or admit everyone with spec.exposeWithoutAuthentication", anonymousClientsMessage)
+		case s.reliesOnFormerPolicies():
+			return s.keepIsolated()
 		case !s.mayAwaitCredentials():
 			return s.decideRemoval(ours)
 		case existing == nil && len(ours) > 0:
@@ -81,9 +80,26 @@ func (s *state) describeDefault(others []*networkingv1.NetworkPolicy) string {
 	return fmt.Sprintf("%s. %s. The operator %s", admitted, advice, unverifiedMessage)
 }
 
-// reliesOnFormerPolicies reports whether only the policies of a removed spec.networkPolicy protect the data.
+// reliesOnFormerPolicies reports whether only the policies of a removed spec.networkPolicy have protected the data, or were about to.
 func (s *state) reliesOnFormerPolicies() bool {
-	return intent.ReliesOnPolicies(s.cluster) && len(s.ownOfSpec()) > 0
+	c := s.cluster
+	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady)
+	wereInForce := ready != nil && (ready.Reason == v1alpha2.ReasonPoliciesCurrent || ready.Reason == v1alpha2.ReasonPoliciesStillNeeded)
+	wereAwaited := intent.IsJoining(c) && len(s.members) == 0
+	return c.Spec.NetworkPolicy == nil && intent.ReliesOnPolicies(c) && (s.hasMembersPolicy() || wereInForce || wereAwaited)
+}
+
+// keepIsolated prefers the former policies, because the default one would cut off the clients that they admit.
+func (s *state) keepIsolated() decision {
+	if !s.hasMembersPolicy() {
+		return decision{recordsDefault: true}
+	}
+	return stall(v1alpha2.ReasonPoliciesStillNeeded, "the NetworkPolicies of this cluster are kept, because %s. Set spec.networkPolicy "+
+		"again, require certificates with spec.tls.client, or admit everyone with spec.exposeWithoutAuthentication", anonymousClientsMessage)
+}
+
+func (s *state) hasMembersPolicy() bool {
+	return slices.ContainsFunc(s.ownOfSpec(), func(p *networkingv1.NetworkPolicy) bool { return resource.LimitsClients(p, s.cluster, s.pods) })
 }
 
 // mayAwaitCredentials reports whether the spec requires certificates or passwords, and a member may still admit clients without them.

@@ -131,7 +131,30 @@ func TestPoliciesStayIfNothingElseProtectsTheData(t *testing.T) {
 	if intent.ExposesWithoutAuthentication(w.cluster()) {
 		t.Error("a copy of the cluster would admit everyone")
 	}
+	w.setSpec("networkPolicy: {}")
+	w.expect(v1alpha2.ReasonPoliciesCurrent, allPolicies)
+	w.setSpec("{}")
+	w.expect(v1alpha2.ReasonPoliciesStillNeeded, allPolicies)
 	w.setSpec("exposeWithoutAuthentication: true")
+	w.expect("", "")
+}
+
+func TestTheDefaultPolicyReplacesAFormerOneThatIsDeleted(t *testing.T) {
+	for passes := range 2 { // before and after the operator has seen the edit
+		w := newWorld(t)
+		w.expect(v1alpha2.ReasonPoliciesCurrent, allPolicies)
+		w.setSpec("{}")
+		w.run(passes)
+		kubetest.Must(t, w.kube.Delete(t.Context(), w.membersPolicy()))
+		w.expect(v1alpha2.ReasonPoliciesCurrent, "db-default")
+	}
+}
+
+func TestPoliciesThatWereNeverAllowedLeaveAClusterAsOpenAsItWas(t *testing.T) {
+	w := newWorld(t)
+	w.AllowSpec = false
+	w.expect(v1alpha2.ReasonPoliciesNotAllowed, "")
+	w.setSpec("{}")
 	w.expect("", "")
 }
 
