@@ -52,3 +52,18 @@ func TestADeletedPVCIsNoticedBetweenTwoSnapshots(t *testing.T) {
 	g.Expect(w.pvc()).Error().To(Succeed())
 	g.Expect(w.verified).To(Equal([]string{"09:00:00"}), "one verification shows whether the new claim has the snapshot")
 }
+
+func TestAManualSnapshotDoesNotWaitForTheNextCheckOfADeletedPVC(t *testing.T) {
+	g, w := NewWithT(t), newWorld(t, "0 * * * *", withoutDestination)
+	w.run(time.Minute)
+	pvc, err := w.pvc()
+	g.Expect(err).To(Succeed())
+	g.Expect(w.store.Delete(t.Context(), pvc)).To(Succeed())
+	manual := &v1alpha2.EtcdSnapshot{Namespace: nightly.Namespace, Name: "now"}
+	manual.Spec.ClusterRef = w.schedule().Spec.ClusterRef
+	g.Expect(w.schedulesFor(t.Context(), manual)).To(BeEmpty())
+	manual.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Reason: v1alpha2.ReasonClaimMissing}}
+	g.Expect(w.schedulesFor(t.Context(), manual)).To(ConsistOf(reconcile.Request{NamespacedName: nightly}))
+	w.pass()
+	g.Expect(w.pvc()).Error().To(Succeed())
+}

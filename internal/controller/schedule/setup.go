@@ -4,6 +4,7 @@ import (
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -22,9 +23,23 @@ import (
 func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	return ctrl.NewControllerManagedBy(mgr).
 		For(&v1alpha2.EtcdSnapshotSchedule{}).
-		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))).
+		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(r.schedulesFor)).
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf),
 			builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.Funcs{UpdateFunc: getsData})))
+}
+
+// schedulesFor returns the schedule of a snapshot. A manual snapshot that misses its PVC makes all schedules of its cluster check theirs.
+func (r *Reconciler) schedulesFor(ctx context.Context, o client.Object) []reconcile.Request {
+	snapshot := o.(*v1alpha2.EtcdSnapshot)
+	ready := meta.FindStatusCondition(snapshot.Status.Conditions, v1alpha2.ConditionReady)
+	if own := watch.ByLabel(v1alpha2.LabelSchedule)(ctx, o); own != nil || ready == nil || ready.Reason != v1alpha2.ReasonClaimMissing {
+		return own
+	}
+	all := r.schedulesOf(ctx, &v1alpha2.EtcdCluster{Namespace: snapshot.Namespace, Name: snapshot.Spec.ClusterRef.Name})
+	for _, schedule := range all {
+		r.pvcs.Delete(schedule.NamespacedName)
+	}
+	return all
 }
 
 func getsData(e event.UpdateEvent) bool {
