@@ -428,7 +428,7 @@ var clusters = []Reason{
 		"Set `spec.auth.rootCredentialsSecretRef` to a Secret with the password of user root."},
 	{
 		"CertificateRefused", "Members reject the operator's client certificate, because they trust another CA.",
-		"See the message. Clients are not affected.",
+		"See the message, and the condition `TLSReady`. Clients are not affected until the members restart with a new CA.",
 	},
 
 	// +api: ReasonDeadlineExceeded

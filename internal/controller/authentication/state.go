@@ -144,7 +144,7 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, key, 
 	var problem string
 	switch {
 	case secret == nil:
-		problem = "does not exist"
+		problem = "does not exist: create it, or apply its manifest or chart again"
 	case len(secret.Data[key]) == 0:
 		problem = "has no value for the key " + key + ": add it, or set key in the reference to the Secret"
 	case username != "" && cmp.Or(string(secret.Data[corev1.BasicAuthUsernameKey]), username) != username:

@@ -63,7 +63,7 @@ func (r *Reconciler) recordPresence(ctx context.Context, before *v1alpha2.EtcdSn
 
 // unavailableTexts follow the URI of a snapshot.
 var unavailableTexts = map[string]string{
-	reasons.SnapshotMissing:   "is no longer in the store. A lifecycle rule may have expired it. If you put it back",
+	reasons.SnapshotMissing:   "is no longer in the store. It was deleted, or has expired. If you put it back",
 	reasons.SnapshotCold:      "is in a cold storage class. Restore it there (aws s3api restore-object, az storage blob set-tier). Then",
 	reasons.StoreAccessDenied: "may not be read. Correct the credentials, their permissions or the KMS key. Then",
 }

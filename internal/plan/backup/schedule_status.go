@@ -109,7 +109,8 @@ func (s Schedule) damageCondition() (progress.Condition, bool) {
 		}
 	}
 	return progress.Waiting.Because(reasons.VerificationFailed, "the verification of "+latest.Name+
-		" has failed: see its condition Verified"), latest.Finding == VerificationFailed
+			" has failed: see its condition Verified; this ends when a newer snapshot of this schedule is verified"),
+		latest.Finding == VerificationFailed
 }
 
 // refusalCondition reports that Kubernetes rejects the step that is due, for example because a policy denies deletions.

@@ -261,7 +261,7 @@ func TestStatusThatAScheduleReports(t *testing.T) {
 				verifiedAt("a", 1, VerificationPassed), verifiedAt("b", 3, VerificationFailed), verifiedAt("c", 4, VerificationInconclusive),
 			}
 		}, ScheduleRecord{Success: Milestone{Snapshot: "c"}}, progress.Waiting.Because("VerificationFailed",
-			"the verification of b has failed: see its condition Verified")},
+			"the verification of b has failed: see its condition Verified; this ends when a newer snapshot of this schedule is verified")},
 		"inconclusive verification": {func(s *Schedule) {
 			s.VerificationPeriod = time.Hour
 			s.Snapshots = []ScheduledSnapshot{verifiedAt("a", 0.5, VerificationPassed), verifiedAt("b", 1, VerificationInconclusive)}
