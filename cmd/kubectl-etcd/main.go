@@ -32,7 +32,7 @@ func main() {
 	stop()
 	code, report := cli.CodeOf(err)
 	if report {
-		fmt.Fprintln(stderr, "error:", err)
+		fmt.Fprintln(stderr, "error:", cli.Describe(err))
 	}
 	os.Exit(code)
 }

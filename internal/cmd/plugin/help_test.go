@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +21,12 @@ func TestEveryCommandHasAGroup(t *testing.T) {
 
 func TestBackupSuggestsTheCommandsForIt(t *testing.T) {
 	contains(t, testEnv{}.transcript(t, "backup demo"), "Did you mean", "snapshot", "schedule")
+}
+
+func TestTyposAndInterruptsAreReportedInPlainWords(t *testing.T) {
+	_, err := testEnv{}.run(t, "statsu")
+	contains(t, cli.Describe(err), "Did you mean this?\n  status")
+	contains(t, cli.Describe(context.Canceled), "interrupted")
 }
 
 func TestGlobalFlagsAndPermissionsHaveTheirOwnHelp(t *testing.T) {

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // Exit codes of the plugin.
@@ -29,6 +31,14 @@ func CodeOf(err error) (code int, report bool) {
 		return int(exit), false
 	}
 	return ExitError, true
+}
+
+// Describe returns the text of an error for the terminal.
+func Describe(err error) string {
+	if err.Error() == context.Canceled.Error() {
+		return "interrupted: the operator goes on with what was already requested"
+	}
+	return strings.ReplaceAll(err.Error(), "\n\t", "\n  ") // cobra indents its suggestions with a tab, which would be escaped
 }
 
 func exitWith(code int) error {
