@@ -90,6 +90,9 @@ func backupFailing(s *Subject) string {
 		if ready != nil && ready.Status == metav1.ConditionFalse && !schedule.Spec.Suspend {
 			return fmt.Sprintf("the schedule %s is not ready: %s", schedule.Name, ready.Message)
 		}
+		if missing := s.MissingPVCs[schedule.Name]; missing != "" && schedule.Status.LastSuccessfulTime != nil { // it has not noticed yet
+			return fmt.Sprintf("the snapshots of the schedule %s may be lost: %s", schedule.Name, missing)
+		}
 	}
 	return ""
 }

@@ -25,6 +25,7 @@ type Subject struct {
 	OperatorAbsentFor time.Duration
 	Schedules         []v1alpha2.EtcdSnapshotSchedule // the cluster's schedules
 	SchedulesKnown    bool
+	MissingPVCs       map[string]string // by schedule, a message about its missing PVC
 	DefragPolicies    []v1alpha2.EtcdDefragPolicy
 	Quotas            []corev1.ResourceQuota // the quotas in the cluster's namespace
 	Zones             map[string]string      // by node

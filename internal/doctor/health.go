@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -119,7 +120,7 @@ func specNotMet(s *Subject) string {
 	if c := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionStalled); c != nil && c.Status == metav1.ConditionTrue {
 		return c.Message
 	}
-	return awaitsNode(s.PlannerInput)
+	return cmp.Or(s.messageOf(v1alpha2.ConditionAuthReady, v1alpha2.ReasonCredentialsMissing), awaitsNode(s.PlannerInput))
 }
 
 func writeRefused(s *Subject) string {

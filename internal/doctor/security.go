@@ -33,6 +33,9 @@ func certificatesNotReady(s *Subject) string {
 	case v1alpha2.ReasonSecretMissing, v1alpha2.ReasonCertificateInvalid, v1alpha2.ReasonNameTaken, v1alpha2.ReasonCertManagerMissing:
 		return c.Message
 	}
+	if s.PlannerInput.IsAccessDenied() { // the message says when the members get new certificates
+		return c.Message
+	}
 	return "" // the other reasons mean that the operator is still issuing or changing certificates
 }
 

@@ -6,8 +6,11 @@ import (
 	"time"
 
 	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/model"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 func TestAChangeThatWaitsForANodeIsReported(t *testing.T) {
@@ -36,4 +39,21 @@ func TestAnUnfinishedFirstSnapshotIsNoBackupYet(t *testing.T) {
 	s.Cluster.Status.HighestRevision = 1_000_000
 	s.Cluster.Spec.Standby = true
 	g.Expect(noFirstSnapshot(s)).To(BeEmpty())
+	s.Cluster.Spec.Standby = false
+	s.condition(v1alpha2.ConditionReady, metav1.ConditionFalse, reasons.VolumesRetained)
+	g.Expect(noFirstSnapshot(s)).To(BeEmpty(), "the snapshots of its predecessor may be there to restore")
+}
+
+func TestWhatWaitsAfterSecretsAreDeletedIsReported(t *testing.T) {
+	g, s := NewWithT(t), healthy()
+	s.Cluster.Status.Conditions = []metav1.Condition{
+		{Type: v1alpha2.ConditionAuthReady, Reason: v1alpha2.ReasonCredentialsMissing, Message: "Secret app does not exist"},
+		{Type: v1alpha2.ConditionTLSReady, Reason: "AnyChange", Message: "clients have until noon"},
+	}
+	g.Expect(specNotMet(s)).To(Equal("Secret app does not exist"))
+	g.Expect(certificatesNotReady(s)).To(BeEmpty())
+	for i := range s.PlannerInput.Members {
+		s.PlannerInput.Members[i].Health, s.PlannerInput.Members[i].Access = model.Silent, model.AuthRejected
+	}
+	g.Expect(certificatesNotReady(s)).To(Equal("clients have until noon"))
 }

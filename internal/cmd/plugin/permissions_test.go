@@ -30,7 +30,7 @@ rules:
   resources: [pods/portforward]
   verbs: [create]
 - apiGroups: [""]
-  resources: [services, configmaps]
+  resources: [services, configmaps, persistentvolumeclaims]
   verbs: [get]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
@@ -22,7 +23,8 @@ func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 		"old --from volumes --like demo":     "the newest data on a, b, without",
 		"old --from volumes --version 3.7.4": "its clients need certificates",
 		"old --from volumes":                 "apply the manifest of the cluster first",
-		"new --from volume/a --like demo":    "newer writes may be on a PVC that you omitted; the cluster last used a, b",
+		"new --from volume/a --like demo":    "newer writes may be on PVCs that you omitted: b",
+		"new --from volume/d --like demo":    "newer writes may be on PVCs that you omitted: c",
 		"new --from volumes":                 "there is no retained PVC of a cluster named new",
 		"new --from volume/":                 `there is no PVC named ""`,
 		"new --from volume/a,c":              "a and c are from different clusters",
@@ -91,9 +93,24 @@ func TestDoctorListsTheVolumesOfDeletedClusters(t *testing.T) {
 				t.Errorf("%s: no command deletes %s:\n%s", args, pvcs, out)
 			}
 		}
+		if strings.Count(out, "To get the cluster back") != len(want)-1 {
+			t.Errorf("%s: only the cluster that is missing can be brought back:\n%s", args, out)
+		}
 		if strings.Count(out, "delete pvc") != len(want) {
 			t.Errorf("%s: more than %q would be deleted:\n%s", args, want, out)
 		}
+	}
+}
+
+func TestDoctorSeesThatTheSnapshotsAreDeletedBeforeTheirScheduleDoes(t *testing.T) {
+	env := testEnv{state: demoState(3)}
+	schedule := &v1alpha2.EtcdSnapshotSchedule{Namespace: "default", Name: "daily"}
+	schedule.Spec.ClusterRef.Name, schedule.Status.LastSuccessfulTime = "demo", new(metav1.Now())
+	env.objects = append(env.objects, schedule)
+	contains(t, env.transcript(t, "doctor demo"), "may be lost", "daily-snapshots")
+	env.objects = append(env.objects, &corev1.PersistentVolumeClaim{Namespace: "default", Name: "daily-snapshots"})
+	if out := env.transcript(t, "doctor demo"); strings.Contains(out, "BackupFailing") {
+		t.Errorf("the PVC exists:\n%s", out)
 	}
 }
 
@@ -115,13 +132,15 @@ func TestDoctorDeletesNothingThatIsStillNeeded(t *testing.T) {
 	pod := &corev1.Pod{Namespace: "default", Name: "etcd-0"}
 	pod.Spec.Volumes = []corev1.Volume{{
 		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "mounted"}}}
+	waiting := &v1alpha2.EtcdCluster{Namespace: "default", Name: "waiting", UID: "8"}
+	env.objects = append(env.objects, waiting, retainedPVC("awaited", "waiting", "7"))
 	env.objects = append(env.objects, restoring, pod, retainedPVC("source", "old", "1"), retainedPVC("mounted", "serving", "2"),
 		retainedPVC("first", "twice", "3"), retainedPVC("second", "twice", "4"), retainedPVC("previous", "demo", "5"),
 		retainedPVC("last", "gone", "6"))
 	out, _ := env.run(t, "doctor")
 	for command, isWanted := range map[string]bool{
 		"delete pvc source": false, "delete pvc mounted": false, "delete pvc second": true, "delete pvc previous": true,
-		"cluster-uid=3": false, "cluster-uid=4": false, "cluster-uid=5": false, "cluster-uid=6": true,
+		"cluster-uid=3": false, "cluster-uid=4": false, "cluster-uid=5": false, "cluster-uid=6": true, "delete pvc awaited": false,
 	} {
 		if strings.Contains(out, command) != isWanted {
 			t.Errorf("%q is printed: %t", command, !isWanted)

@@ -69,7 +69,7 @@ func describePrevious(p model.PreviousCluster) string {
 	if p.OfLastMembers {
 		return "the data of the cluster from " + p.Created
 	}
-	return "the remaining data of the cluster from " + p.Created + ", whose last PVCs are gone"
+	return "the remaining data of the cluster from " + p.Created + ", which may lack later writes"
 }
 
 // annotateCommand names a field manager, because Flux undoes the edits of kubectl's own.

@@ -37,7 +37,7 @@ Exit codes:
   kubectl etcd doctor demo -o json | jq '.items[].findings[].check'`,
 		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; without a name, `list` on `etcdclusters`. Without these permissions, " +
 			"some checks are skipped: `list` on `etcdsnapshotschedules`, `etcddefragpolicies`, " +
-			"and core `resourcequotas`, `nodes` and `secrets`"),
+			"and core `resourcequotas`, `nodes` and `secrets`, and `get` on core `persistentvolumeclaims`"),
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			list, err := examineAll(cmd.Context(), s, args, &selector, all, live)

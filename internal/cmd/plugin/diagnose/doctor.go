@@ -16,6 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/doctor"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // Report is the output of "doctor" for one cluster.
@@ -76,6 +78,7 @@ func examine(ctx context.Context, s *cli.Session, obs *remote.Observer, key type
 		d.noteError("read the metrics of the members", err)
 	}
 	d.readRelatedObjects(ctx, obs.Reader, subject)
+	subject.MissingPVCs = missingPVCs(ctx, obs.Reader, subject.Schedules)
 	d.readZones(ctx, obs.Reader, subject)
 	d.readMovedServices(ctx, obs.Reader, subject)
 	d.Findings = doctor.Examine(subject)
@@ -116,6 +119,20 @@ func (d *Report) readRelatedObjects(ctx context.Context, reader client.Reader, s
 			subject.DefragPolicies = append(subject.DefragPolicies, policies.Items[i])
 		}
 	}
+}
+
+// missingPVCs looks at the PVCs themselves, because a schedule checks its own only now and then.
+func missingPVCs(ctx context.Context, reader client.Reader, schedules []v1alpha2.EtcdSnapshotSchedule) map[string]string {
+	missing := map[string]string{}
+	for i := range schedules {
+		schedule := &schedules[i]
+		at, _ := task.DestinationOf(schedule)
+		obstacle := prerequisite.MissingFor(ctx, reader, schedule.Namespace, v1alpha2.SnapshotLocation{PVC: at.PVC})
+		if obstacle.Reason == v1alpha2.ReasonClaimMissing {
+			missing[schedule.Name] = obstacle.Message
+		}
+	}
+	return missing
 }
 
 // readMovedServices finds the Services that a join has redirected to the cluster. It searches all namespaces if permitted,

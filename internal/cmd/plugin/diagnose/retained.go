@@ -28,6 +28,8 @@ type RetainedData struct {
 	Volumes []string  `json:"volumes"`
 	// DeleteCommand deletes the PVCs, and the CAs if no other cluster of this name, or its PVCs, may need them.
 	DeleteCommand string `json:"deleteCommand"`
+
+	isNameInUse bool
 }
 
 // findRetainedData returns the PVCs of deleted clusters, except those that are still in use. known are clusters that exist.
@@ -60,12 +62,15 @@ func findRetainedData(
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(v.All, func(name string) bool { return slices.Contains(used, name) }) {
+		i := slices.IndexFunc(clusters, func(c v1alpha2.EtcdCluster) bool { return c.Namespace == v.Namespace && c.Name == v.Cluster })
+		mayBeChosen := i >= 0 && !intent.HasBootstrapStarted(&clusters[i])
+		if mayBeChosen || slices.ContainsFunc(v.All, func(name string) bool { return slices.Contains(used, name) }) {
 			continue
 		}
 		isLast := namesakes[client.ObjectKey{Namespace: v.Namespace, Name: v.Cluster}] == 1
 		all = append(all, RetainedData{
 			Cluster: v.Cluster, Namespace: v.Namespace, Created: v.Created.UTC(), Volumes: v.All, DeleteCommand: deleteCommand(v, isLast),
+			isNameInUse: i >= 0,
 		})
 	}
 	return all, nil
@@ -119,7 +124,10 @@ func deleteCommand(v storage.ClusterVolumes, withCAs bool) string {
 }
 
 func (r RetainedData) text(p ui.Page) string {
-	const advice = "They may have the only copy of its data. " + remote.UndeleteAdvice + ". To delete the data instead, run:"
+	advice := "They may have the only copy of its data. " + remote.UndeleteAdvice + ". To delete the data instead, run:"
+	if r.isNameInUse {
+		advice = "They may have data that the current cluster lacks. To delete it, run:"
+	}
 	found := fmt.Sprintf("PVCs of a deleted cluster, in use from %s: %s", ui.Time(r.Created), strings.Join(r.Volumes, ", "))
 	return fmt.Sprintf("%s (%s)\n", p.Paint(r.Cluster, ui.Bold), r.Namespace) + p.Field("Retained", found, ui.Plain) +
 		p.Field("", advice, ui.Plain) + r.DeleteCommand + "\n"

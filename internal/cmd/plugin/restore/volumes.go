@@ -56,8 +56,8 @@ func (r *restoreOptions) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	}
 	names := pvcNames(r.volumes)
 	r.note("the operator copies the newest data on %s, without modifying the source", strings.Join(names, ", "))
-	if last, _ := lastVolumes(all, members.Items, storage.ClusterNameOf(&r.volumes[0])); len(last) > len(names) {
-		r.note("newer writes may be on a PVC that you omitted; the cluster last used %s", strings.Join(pvcNames(last), ", "))
+	if omitted := omittedVolumes(all, r.volumes); len(omitted) > 0 {
+		r.note("newer writes may be on PVCs that you omitted: %s", strings.Join(omitted, ", "))
 	}
 	marks := map[string]copies.Mark{}
 	for i := range r.volumes {
@@ -94,13 +94,7 @@ func (r *restoreOptions) checkVolumeUsers(members []v1alpha2.EtcdMember, names [
 func lastVolumes(
 	all []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember, cluster string,
 ) ([]corev1.PersistentVolumeClaim, error) {
-	var own []*corev1.PersistentVolumeClaim
-	for i := range all {
-		if storage.ClusterNameOf(&all[i]) == cluster {
-			own = append(own, &all[i])
-		}
-	}
-	groups := storage.GroupByCluster(own)
+	groups := clustersNamed(all, cluster)
 	switch {
 	case len(groups) == 0:
 		return nil, fmt.Errorf("there is no retained PVC of a cluster named %s: name others with --from volume/PVC", cluster)
@@ -114,6 +108,28 @@ func lastVolumes(
 			len(groups), cluster, volumeChoices(groups, members))
 	}
 	return namedVolumes(all, groups[0].Newest)
+}
+
+// clustersNamed returns the volumes of each cluster with this name, the latest cluster first.
+func clustersNamed(all []corev1.PersistentVolumeClaim, name string) []storage.ClusterVolumes {
+	var own []*corev1.PersistentVolumeClaim
+	for i := range all {
+		if name != "" && storage.ClusterNameOf(&all[i]) == name {
+			own = append(own, &all[i])
+		}
+	}
+	return storage.GroupByCluster(own)
+}
+
+// omittedVolumes returns the PVCs that may have newer data than the chosen ones: those of the same cluster, and of later ones.
+func omittedVolumes(all, chosen []corev1.PersistentVolumeClaim) (omitted []string) {
+	for _, g := range clustersNamed(all, storage.ClusterNameOf(&chosen[0])) {
+		omitted = append(omitted, g.Newest...)
+		if slices.Contains(g.All, chosen[0].Name) {
+			break
+		}
+	}
+	return slices.DeleteFunc(omitted, func(name string) bool { return slices.Contains(pvcNames(chosen), name) })
 }
 
 func volumeChoices(groups []storage.ClusterVolumes, members []v1alpha2.EtcdMember) string {
