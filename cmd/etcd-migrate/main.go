@@ -16,6 +16,7 @@ import (
 	"k8s.io/utils/clock"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/cozystack/etcd-operator/internal/cmd/deadline"
 	"github.com/cozystack/etcd-operator/internal/cmd/migrate"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/permission"
@@ -28,9 +29,9 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	streams := genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr}
 	err := migrate.Command(streams, clock.RealClock{}.Now).ExecuteContext(ctx)
-	stop()
 	if err != nil {
-		fmt.Fprintln(stderr, "error:", permission.Explain(err))
+		fmt.Fprintln(stderr, "error:", deadline.Describe(ctx, permission.Explain(err)))
 		os.Exit(1)
 	}
+	stop()
 }

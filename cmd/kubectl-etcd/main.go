@@ -29,10 +29,10 @@ func main() {
 		Clock:  clock.RealClock{},
 		Getenv: os.Getenv,
 	})).ExecuteContext(ctx)
-	stop()
 	code, report := cli.CodeOf(err)
 	if report {
-		fmt.Fprintln(stderr, "error:", cli.Describe(err))
+		fmt.Fprintln(stderr, "error:", cli.Describe(ctx, err))
 	}
+	stop()
 	os.Exit(code)
 }

@@ -1,4 +1,4 @@
-// Package deadline implements --timeout for the plugin and etcd-migrate.
+// Package deadline implements --timeout for the plugin and etcd-migrate, and reports Ctrl-C.
 package deadline
 
 import (

@@ -25,8 +25,10 @@ func TestBackupSuggestsTheCommandsForIt(t *testing.T) {
 
 func TestTyposAndInterruptsAreReportedInPlainWords(t *testing.T) {
 	_, err := testEnv{}.run(t, "statsu")
-	contains(t, cli.Describe(err), "Did you mean this?\n  status")
-	contains(t, cli.Describe(context.Canceled), "interrupted")
+	contains(t, cli.Describe(t.Context(), err), "Did you mean this?\n  status")
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	contains(t, cli.Describe(ctx, ctx.Err()), "interrupted: the operator goes on")
 }
 
 func TestGlobalFlagsAndPermissionsHaveTheirOwnHelp(t *testing.T) {

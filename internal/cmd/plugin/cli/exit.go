@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/deadline"
 )
 
 // Exit codes of the plugin.
@@ -33,12 +35,13 @@ func CodeOf(err error) (code int, report bool) {
 	return ExitError, true
 }
 
-// Describe returns the text of an error for the terminal.
-func Describe(err error) string {
-	if err.Error() == context.Canceled.Error() {
-		return "interrupted: the operator goes on with what was already requested"
+// Describe returns the text of an error for the terminal. ctx is the one that Ctrl-C cancels.
+func Describe(ctx context.Context, err error) string {
+	text := deadline.Describe(ctx, err)
+	if text == deadline.Interrupted {
+		return text + ": the operator goes on with what was already requested"
 	}
-	return strings.ReplaceAll(err.Error(), "\n\t", "\n  ") // cobra indents its suggestions with a tab, which would be escaped
+	return strings.ReplaceAll(text, "\n\t", "\n  ") // cobra indents its suggestions with a tab, which would be escaped
 }
 
 func exitWith(code int) error {
