@@ -172,8 +172,10 @@ func drawTurns(random *rand.Rand) map[setup][]turn {
 			forAny = append(forAny, t)
 		}
 	}
-	for _, t := range forAny { // the cluster with the most turns decides how long the suite takes
-		s := slices.MinFunc(setups, func(a, b setup) int { return len(turns[a]) - len(turns[b]) })
+	// The busiest cluster decides how long the suite takes. A turn with Helm takes about twice as long as another.
+	extra := map[setup]int{defaultChart: len(helmActions)}
+	for _, t := range forAny {
+		s := slices.MinFunc(setups, func(a, b setup) int { return len(turns[a]) + extra[a] - len(turns[b]) - extra[b] })
 		turns[s] = append(turns[s], t)
 	}
 	for _, s := range setups {
